@@ -57,7 +57,8 @@ func destroyAfterKill(t *testing.T, faults string, n int64, keepsData bool) bool
 		return true
 	}
 
-	for calls, killed := int64(1), true; killed; calls++ { // destroy is killed too
+	killed := true
+	for calls := int64(1); killed; calls++ { // destroy is killed too
 		ctx, cancel := context.WithCancel(t.Context())
 		kill, dead := killAt(calls, true, cancel)
 		err := w.raze(ctx, w.cloud(kill))

@@ -60,6 +60,8 @@ type Options struct {
 	Kubernetes  node.Kubernetes
 	// Charts is a folder with packed Helm charts. The region also offers those in Dir/charts.
 	Charts string
+	// Postgres has folders of PostgreSQL's programs, by engine. All other engines run the installed version.
+	Postgres map[string]string
 	// Real are the programs of real Talos nodes, by name. With them the Instances run
 	// Talos itself.
 	Real map[string]string
@@ -139,7 +141,8 @@ func (r *Region) build(o Options) (*api.Region, error) {
 		OtherSource: func() bool { return calls.disproves(fault.BastionSource) }})
 	balancers := balancer.New(c, packets, o.Log)
 	balancers.OtherChecker = func() bool { return calls.disproves(fault.HealthChecks) }
-	databases := postgres.New(postgres.Options{Fabric: packets, Programs: postgres.Find(), Log: o.Log})
+	databases := postgres.New(postgres.Options{Fabric: packets, Programs: postgres.Find(), Engines: o.Postgres,
+		Log: o.Log})
 	var routed netip.Prefix
 	if r.real, _ = farm.(*metal.Farm); r.real != nil {
 		routed = fabric.Routed

@@ -62,9 +62,12 @@ type databaseWorld struct {
 	said string // by the last command
 }
 
-func newDatabaseWorld(t *testing.T) *databaseWorld {
+func newDatabaseWorld(t *testing.T) *databaseWorld { return newDatabaseWorldWith(t, "", nil) }
+
+// newDatabaseWorldWith takes the file's engine, and the folders of other versions of PostgreSQL. Both are optional.
+func newDatabaseWorldWith(t *testing.T, engine string, programs map[string]string) *databaseWorld {
 	t.Parallel()
-	region, err := sim.Start(sim.Options{Listen: "127.0.0.1:0", Dir: t.TempDir(), Speed: 1000,
+	region, err := sim.Start(sim.Options{Listen: "127.0.0.1:0", Dir: t.TempDir(), Speed: 1000, Postgres: programs,
 		Elsewhere: &sim.Elsewhere{Region: "eu-west-1", Buckets: []string{"copies"}}, Access: sim.Access{AccessKey: sim.AccessKey,
 			SecretKey: "6a1b1b7e-0000-4000-8000-000000000001", Project: "11111111-1111-4111-8111-111111111111", Region: "fr-par", Zone: "fr-par-1"}})
 	must(t, err)
@@ -75,6 +78,9 @@ func newDatabaseWorld(t *testing.T) *databaseWorld {
 		w.vars[name] = value
 	}
 	w.writeFiles()
+	if engine != "" {
+		w.writeEngine(engine)
+	}
 	w.env = w.newRun()
 	w.up()
 	w.survey, err = w.env.Resources(t.Context(), session.Request{})

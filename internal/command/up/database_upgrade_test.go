@@ -2,6 +2,7 @@ package up
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -101,4 +102,33 @@ func TestThePlanOfAnUpgradeSaysWhatItCosts(t *testing.T) {
 			w.Errorf("another command would upgrade: %q", changesIn(other))
 		}
 	})
+}
+
+func TestThePlanOfAnUpgradeListsTheReadersOfTheCertificate(t *testing.T) {
+	withRaisedEngine(t, func(w world) {
+		for name, reads := range map[string]string{
+			"whole":    `"envFrom": [{"secretRef": {"name": "postgres-app"}}]`,
+			"verifier": readsKey("DATABASE_CA_CERT"),
+			"trusting": readsKey("PGPASSWORD"),
+		} {
+			w.Kubernetes(http.MethodPost, "/apis/apps/v1/namespaces/default/deployments", fmt.Sprintf(
+				`{"metadata": {"name": %q}, "spec": {"template": {"spec": {"containers": [{%s}]}}}}`, name, reads))
+		}
+
+		stale := w.plan(Options{}).Stale()
+		w.Want("rollout restart", stale...)
+		w.Want("whole", stale...)
+		w.Want("verifier", stale...)
+		w.WantNo("trusting", stale...)
+
+		w.Want("verifier", w.up(Options{}).Pending...)
+		if stale := w.plan(Options{}).Stale(); len(stale) > 0 {
+			w.Errorf("the next plan lists %q", stale)
+		}
+	})
+}
+
+// readsKey is the part of a container that reads one key of the application's Secret.
+func readsKey(key string) string {
+	return fmt.Sprintf(`"env": [{"name": "A", "valueFrom": {"secretKeyRef": {"name": "postgres-app", "key": %q}}}]`, key)
 }

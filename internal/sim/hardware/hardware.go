@@ -238,7 +238,8 @@ type Gateways interface {
 
 // Database is a managed PostgreSQL's complete configuration.
 type Database struct {
-	ID string
+	ID     string
+	Engine string // such as PostgreSQL-17
 	// From is the database whose content this one starts with; may be empty.
 	From      string
 	Endpoints []DatabaseEndpoint

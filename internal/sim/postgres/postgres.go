@@ -23,7 +23,9 @@ type Options struct {
 	// Programs is the folder of initdb, postgres and psql; empty if they are not
 	// installed.
 	Programs string
-	Log      *slog.Logger // nil is silent
+	// Engines has other such folders, by the name of the engine that they run; optional.
+	Engines map[string]string
+	Log     *slog.Logger // nil is silent
 }
 
 // Servers runs databases. It implements hardware.Databases.

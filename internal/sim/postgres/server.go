@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -216,8 +217,11 @@ func (s *server) ready(ctx context.Context) (string, error) {
 	if s.ctx.Err() != nil {
 		return "", s.ctx.Err()
 	}
+	s.mu.Lock()
+	wanted := s.wanted
+	s.mu.Unlock()
 	if s.engine == nil {
-		e, err := newEngine(ctx, s.room.opt.Programs)
+		e, err := newEngine(ctx, cmp.Or(s.room.opt.Engines[wanted.Engine], s.room.opt.Programs))
 		if err != nil {
 			return "", err
 		}
@@ -226,9 +230,6 @@ func (s *server) ready(ctx context.Context) (string, error) {
 	if s.engine.runs() {
 		return s.engine.address(), nil
 	}
-	s.mu.Lock()
-	wanted := s.wanted
-	s.mu.Unlock()
 	if err := s.engine.start(ctx, wanted); err != nil {
 		return "", err
 	}
