@@ -3,6 +3,7 @@ package api
 import (
 	"crypto/rand"
 	"net/netip"
+	"slices"
 	"strings"
 )
 
@@ -95,7 +96,7 @@ func (w *world) takeIP(p *privateNetwork, s subnet, asked string) (*ipamIP, erro
 	case s.Prefix.Addr().Is6():
 		a = randomIn(s.Prefix)
 	default:
-		for a = s.Prefix.Addr().Next().Next(); taken[a]; a = a.Next() {
+		for a = s.Prefix.Addr().Next().Next(); taken[a] || slices.Contains(p.Retired, a); a = a.Next() {
 		}
 		if !s.Prefix.Contains(a) || reserved(s.Prefix, a) {
 			return nil, quotaExceeded("ips", len(taken))

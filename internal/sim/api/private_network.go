@@ -14,8 +14,9 @@ type privateNetwork struct {
 	Region       string
 	VPC          string
 	Subnets      []subnet
-	DefaultRoute bool      // default_route_propagation_enabled
-	BusyUntil    time.Time // a server that was just deleted still counts as attached
+	DefaultRoute bool         // default_route_propagation_enabled
+	BusyUntil    time.Time    // a server that was just deleted still counts as attached
+	Retired      []netip.Addr // addresses that IPAM no longer chooses; see fault.EndpointMove
 }
 
 type subnet struct {

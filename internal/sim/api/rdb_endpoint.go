@@ -270,6 +270,10 @@ func migrateRDBEndpoint(c *call) (any, error) {
 		}
 		from.Endpoints = withoutEndpoint(from.Endpoints, former.ID)
 		c.releaseRDBEndpoint(former)
+		if p, ok := c.PrivateNetworks.get(former.Network); ok { // or the next move would get the address back
+			p.Retired = append(p.Retired, former.Address.Addr())
+			change(c.world, c.PrivateNetworks, p)
+		}
 	}
 	c.moveRDBEndpoint(from, to, e)
 	return viewRDBEndpoint(e), nil
