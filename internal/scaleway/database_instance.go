@@ -22,7 +22,8 @@ func findInstance(ctx context.Context, c *Cloud) (*rdb.Instance, error) {
 	f := &found{}
 	i, err := f.readInstance(ctx, c)
 	if f.upgrade == parked {
-		return nil, outcome.Refuse("the database of "+c.estate.Name+" cannot be used", WhyParked, endUpgrade())
+		return nil, outcome.Refuse("the database of "+c.estate.Name+" cannot be used", WhyParked,
+			endUpgrade().And(unpark(i, f.instances...)))
 	}
 	return i, err
 }

@@ -30,8 +30,7 @@ type alteration struct {
 func (c *Cloud) changePostgres(
 	ctx context.Context, j job, i *rdb.Instance, want blueprint.Postgres, network string,
 ) (*rdb.Instance, error) {
-	changes := []alteration{c.outsideClosed(network), c.insideOpen(network), c.named(want), c.volumeKind(want), c.volumeGrown(want),
-		c.nodeType(want), c.standby(want), c.backups(want), c.settings(want)}
+	changes := append([]alteration{c.outsideClosed(network), c.insideOpen(network)}, propertyChanges(c, want)...)
 	if i.Status == rdb.InstanceStatusDiskFull {
 		changes = append([]alteration{c.volumeGrown(want)}, changes...)
 	}
@@ -45,6 +44,12 @@ func (c *Cloud) changePostgres(
 		}
 	}
 	return i, nil
+}
+
+// propertyChanges are all changes of an instance but those of its endpoints.
+func propertyChanges(c *Cloud, want blueprint.Postgres) []alteration {
+	return []alteration{c.named(want), c.volumeKind(want), c.volumeGrown(want), c.nodeType(want), c.standby(want),
+		c.backups(want), c.settings(want)}
 }
 
 // alter asks for a change when the instance rests without it, and asks again if

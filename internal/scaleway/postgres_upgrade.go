@@ -22,6 +22,9 @@ import (
 // ErrDatabaseReaddressed is among the causes of a failed upgrade if the database is back at another address.
 var ErrDatabaseReaddressed = errors.New("the database has a new address")
 
+// ErrDatabaseCutOff is among the causes of an upgrade that has ended while the holder may have the endpoint.
+var ErrDatabaseCutOff = errors.New("the database may have no endpoint")
+
 const (
 	holderType = "DB-DEV-S"
 	holderSize = 10 * scw.GB
@@ -30,7 +33,7 @@ const (
 // engineUpgrade gives the database a newer engine. Scaleway upgrades a copy, which lacks all later writes. So:
 //
 //  1. the endpoint moves to a new holder, which stops every client;
-//  2. Scaleway makes the copy, and bastide checks it;
+//  2. Scaleway makes the copy, and bastide configures and checks it;
 //  3. the endpoint moves to the copy. This call is the commit; before it, a failure moves the endpoint back;
 //  4. the instance with the endpoint is tagged, and the holder is deleted.
 //
@@ -63,7 +66,10 @@ func (u engineUpgrade) apply(ctx context.Context, i *rdb.Instance) (*rdb.Instanc
 	case at >= 0 && due:
 		return u.proceed(ctx, i, holders[at])
 	case at >= 0:
-		return u.undo(ctx, i, holders[at])
+		if err := u.undo(ctx, i, holders[at]); err != nil {
+			return nil, u.stillParked(err, i, holders[at])
+		}
+		return u.finish(ctx, i.ID)
 	case state == parked && !hasPrivateEndpoint(i):
 		return nil, u.unfinished(errors.New("the endpoint has moved since the plan"))
 	case len(holders) > 0:
@@ -107,7 +113,15 @@ func (u engineUpgrade) begin(ctx context.Context, old *rdb.Instance) (*rdb.Insta
 	} else if err != nil {
 		return nil, u.unfinished(err)
 	}
-	return u.proceed(ctx, old, holder)
+	return u.proceed(ctx, u.reread(ctx, old), u.reread(ctx, holder))
+}
+
+// reread returns the earlier reading if it fails, because only advice depends on the newer one.
+func (u engineUpgrade) reread(ctx context.Context, i *rdb.Instance) *rdb.Instance {
+	if now, err := u.resources().ReadPostgres(i.ID)(ctx); err == nil {
+		return now
+	}
+	return i
 }
 
 // createHolder returns the holder when it is ready, and has no endpoint.
@@ -184,23 +198,21 @@ func (u engineUpgrade) move(ctx context.Context, from, to *rdb.Instance) (refuse
 
 // undo gives the former instance its endpoint back. It first lets any lag pass: after a killed commit, the endpoint
 // has to stay on the copy, which may have new writes. move takes it only from the holder.
-func (u engineUpgrade) undo(ctx context.Context, old, holder *rdb.Instance) (*rdb.Instance, error) {
+func (u engineUpgrade) undo(ctx context.Context, old, holder *rdb.Instance) error {
 	if err := api.Sleep(ctx, u.Pace.Settle); err != nil {
-		return nil, err
+		return err
 	}
-	if _, err := u.move(ctx, holder, old); err != nil {
-		return nil, err
-	}
-	u.closeCopies(ctx, old, holder)
-	return u.finish(ctx, old.ID)
+	_, err := u.move(ctx, holder, old)
+	return err
 }
 
-// closeCopies removes the public endpoint that Scaleway gives to the copy of an undone upgrade. A failure must not keep
-// the database from serving, and each plan names a copy that still has one.
-func (u engineUpgrade) closeCopies(ctx context.Context, old, holder *rdb.Instance) {
+// closeCopies removes the public endpoint that Scaleway gives to copies that have not become the database. A failure
+// must not keep the database from serving, and each plan names a copy that still has one.
+func (u engineUpgrade) closeCopies(ctx context.Context, database, holder *rdb.Instance) {
 	all, _ := u.resources().ListPostgres(ctx, []string{tagUpgrade + holder.ID})
 	for _, i := range all {
-		if i.ID == old.ID || tagged(i.Tags, tagUpgrade) != holder.ID || api.Leaving(string(i.Status)) {
+		isCopy := i.ID != database.ID && i.ID != tagged(holder.Tags, tagHolds)
+		if !isCopy || tagged(i.Tags, tagUpgrade) != holder.ID || api.Leaving(string(i.Status)) {
 			continue
 		}
 		_, _ = u.alter(ctx, nameOfInstance(i), i.ID, u.outsideClosed(u.network))
@@ -210,14 +222,17 @@ func (u engineUpgrade) closeCopies(ctx context.Context, old, holder *rdb.Instanc
 // giveUp undoes an upgrade that has failed, and returns the step's error.
 func (u engineUpgrade) giveUp(ctx context.Context, old, holder *rdb.Instance, cause error) error {
 	if ctx.Err() != nil {
-		return u.unfinished(cause)
+		return u.stillParked(cause, old, holder)
 	}
-	back, err := u.undo(ctx, old, holder)
+	if err := u.undo(ctx, old, holder); err != nil {
+		return u.stillParked(errors.Join(cause, err), old, holder)
+	}
+	back, err := u.finish(ctx, old.ID)
 	if err != nil {
-		return u.unfinished(errors.Join(cause, err))
+		return errors.Join(err, cause)
 	}
 
-	why, _ := outcome.Explain(u.Failed("", cause))
+	why := u.reason(cause)
 	what := fmt.Sprintf("the database was not upgraded, and serves with %s and all its data", old.Engine)
 	if now := privateAddress(back); now != tagged(holder.Tags, tagFormerAddress) {
 		what += ", but at the new address " + now
@@ -227,13 +242,30 @@ func (u engineUpgrade) giveUp(ctx context.Context, old, holder *rdb.Instance, ca
 		"`%s`. Its plan lists any copy that the attempt has left", old.Engine, advice.Up())).Because(cause)
 }
 
+// unfinished is the error if the endpoint's place is unknown. It may be on the copy, so only a new reading can tell
+// whether it is safe to move it back.
 func (u engineUpgrade) unfinished(cause error) error {
+	return u.cutOff(cause, advice.Advice{})
+}
+
+// stillParked is the error if this run has not committed the upgrade.
+func (u engineUpgrade) stillParked(cause error, old, holder *rdb.Instance) error {
+	return u.cutOff(cause, unpark(old, holder))
+}
+
+func (u engineUpgrade) cutOff(cause error, byHand advice.Advice) error {
+	byHand = byHand.Or(advice.Sayf("if up is blocked, `%s` says how to give the endpoint back",
+		advice.Bastide("status", advice.Env)))
+	return outcome.Fail("the upgrade of the database is unfinished, and clients may not reach it", u.reason(cause),
+		endUpgrade().And(byHand)).Because(errors.Join(cause, ErrDatabaseCutOff))
+}
+
+func (u engineUpgrade) reason(cause error) string {
 	if errors.Is(cause, context.Canceled) {
-		return cause
+		return "the run was interrupted"
 	}
 	why, _ := outcome.Explain(u.Failed("", cause))
-	return outcome.Fail("the upgrade of the database is unfinished, and clients may not reach it", why,
-		endUpgrade()).Because(cause)
+	return why
 }
 
 func (u engineUpgrade) secondEndpoint(old *rdb.Instance) error {
@@ -245,7 +277,8 @@ func (u engineUpgrade) secondEndpoint(old *rdb.Instance) error {
 			remove, old.Engine, advice.Up()))
 }
 
-// finish makes the instance with the endpoint recognisable without the holders, and deletes them.
+// finish makes the instance with the endpoint recognisable without the holders, and deletes them. A holder that stays
+// must not keep the new address and certificate from the applications; each plan lists it, and each run tries again.
 func (u engineUpgrade) finish(ctx context.Context, id string) (*rdb.Instance, error) {
 	holders, err := u.holders(ctx)
 	if err != nil {
@@ -259,6 +292,7 @@ func (u engineUpgrade) finish(ctx context.Context, id string) (*rdb.Instance, er
 		return nil, u.unfinished(fmt.Errorf("the endpoint has left %s since the plan", nameOfInstance(i)))
 	}
 
+	what := fmt.Sprintf("the database serves with %s, but could not be tagged after the upgrade", i.Engine)
 	i, err = u.retag(ctx, i, func(i *rdb.Instance) []string {
 		tags := withTags(withoutTag(withoutTag(i.Tags, tagUpgrade), tagEndpoint), tagEndpoint+privateEndpointOf(i).ID)
 		for _, holder := range holders {
@@ -269,11 +303,13 @@ func (u engineUpgrade) finish(ctx context.Context, id string) (*rdb.Instance, er
 		return tags
 	})
 	if err != nil {
-		return nil, err
+		return nil, outcome.Fail(what, u.reason(err), advice.Sayf("keep that engine in the file, and run `%s`",
+			advice.Up())).Because(err)
 	}
 	for _, holder := range holders {
+		u.closeCopies(ctx, i, holder)
 		it := Item{Kind: blueprint.KindPostgres, Name: holder.Name, CloudID: holder.ID}
-		if err := u.removePostgres(ctx, it); err != nil && !api.NotFound(err) {
+		if err := u.removePostgres(ctx, it); err != nil && ctx.Err() != nil {
 			return nil, err
 		}
 	}

@@ -44,13 +44,29 @@ func (u upgradedCopy) prepare(ctx context.Context) (*rdb.Instance, error) {
 	if err != nil {
 		return nil, err
 	}
-	if i, err = u.alter(ctx, nameOfInstance(i), i.ID, u.outsideClosed(u.network)); err != nil {
+	if i, err = u.configure(ctx, i); err != nil {
 		return nil, err
 	}
 	if err := u.setPasswords(ctx, i); err != nil {
 		return nil, err
 	}
 	return i, u.check(ctx, i)
+}
+
+// configure makes the file's changes while there is still a way back, because the new engine may lack a setting. Also,
+// Scaleway's copy has no standby, and adding one later would disturb the clients again.
+func (u upgradedCopy) configure(ctx context.Context, i *rdb.Instance) (_ *rdb.Instance, err error) {
+	for _, a := range slices.Concat([]alteration{u.outsideClosed(u.network)}, propertyChanges(u.Cloud, u.want)) {
+		if a.made(i) {
+			continue
+		}
+		if i, err = u.alter(ctx, nameOfInstance(i), i.ID, a); err != nil {
+			return nil, err
+		}
+	}
+	return u.retag(ctx, i, func(i *rdb.Instance) []string {
+		return withTags(withoutTag(i.Tags, tagUpgradedFrom), tagUpgradedFrom+u.old.ID+"/"+i.ID)
+	})
 }
 
 func (u upgradedCopy) is(i *rdb.Instance) bool {

@@ -32,11 +32,14 @@ type engineFacts struct {
 	inUse    bool // applications have got passwords for it
 	endpoint string
 	region   string
+	former   string        // see upgradedFrom
+	unpark   advice.Advice // empty unless a holder has the endpoint
 }
 
 func engineFactsOf(f *found, i *rdb.Instance) engineFacts {
 	facts := engineFacts{state: f.upgrade, replicas: len(i.ReadReplicas), endpoint: privateEndpointOf(i).ID,
-		inUse: len(passwordTags(i.Tags)) > 0, region: string(i.Region)}
+		inUse: len(passwordTags(i.Tags)) > 0, region: string(i.Region), former: upgradedFrom(i),
+		unpark: unpark(i, f.instances...)}
 	for _, v := range i.UpgradableVersion {
 		facts.offered = append(facts.offered, orZero(v).Name)
 	}
@@ -52,10 +55,16 @@ func isNewer(engine, than string) bool {
 
 // upgradeBeside adds an upgrade to the observation of the database. Unless that is allowed, the engine counts as right.
 func upgradeBeside(o *plan.Observed, it Item, want blueprint.Postgres, allowed bool) {
-	have, _ := o.Spec.(blueprint.Postgres)
-	if o.Broken != "" {
-		return
+	if o.Broken == "" {
+		compareEngines(o, it, want, allowed)
 	}
+	if o.Broken != "" {
+		o.Remedy = o.Remedy.And(it.engine.unpark)
+	}
+}
+
+func compareEngines(o *plan.Observed, it Item, want blueprint.Postgres, allowed bool) {
+	have, _ := o.Spec.(blueprint.Postgres)
 	if it.engine.state != noUpgrade {
 		o.Settled = false
 		o.Status = string(it.engine.state)
@@ -106,6 +115,8 @@ func describeUpgrade(o *plan.Observed, have blueprint.Postgres, state upgradeSta
 	}
 	o.Detail = plan.Notes(
 		"Scaleway upgrades a copy, which gets the address and the passwords, and has a new certificate",
+		"the copy gets the file's settings, and any standby, before clients can reach it; that lengthens the outage",
+		"jobs of pg_cron and logical subscriptions go on writing to the former instance; stop them first",
 		fmt.Sprintf("the former instance stays with its data, and costs %s euros a month until you delete it",
 			price.Monthly(have).Euros(2)),
 		"afterwards, run ANALYZE in each database, create the extensions again, and set the passwords of users that "+
@@ -128,16 +139,15 @@ func postponedUpgrade(it Item, step blueprint.Step, allowed bool) []string {
 func wayBack(it Item, lower string) advice.Advice {
 	have, _ := it.Spec.(blueprint.Postgres)
 	stay := advice.Sayf("update your checkout, or write engine: %s in services.postgres", have.Engine)
-	former := slices.DeleteFunc(slices.Clone(it.copies), func(other Item) bool {
+	fits := slices.ContainsFunc(it.copies, func(other Item) bool {
 		spec, _ := other.Spec.(blueprint.Postgres)
-		return spec.Engine != lower || other.Name != it.Name || other.Created.After(it.Created)
+		return other.CloudID == it.engine.former && spec.Engine == lower
 	})
-	if len(former) != 1 || it.engine.endpoint == "" {
+	if !fits || it.engine.endpoint == "" {
 		return stay
 	}
 
-	migrate := advice.Command{"scw", "rdb", "endpoint", "migrate", "endpoint-id=" + it.engine.endpoint,
-		"instance-id=" + former[0].CloudID, "region=" + it.engine.region}
+	migrate := migrateCommand(it.engine.endpoint, it.engine.former, it.engine.region)
 	return advice.Sayf("%s; going back to the former instance loses everything that was written since the upgrade "+
 		"of %s: to do that, run `%s`, and then this command again", stay, outcome.Time(it.Created), migrate)
 }
