@@ -7,6 +7,7 @@ import (
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/plan/run"
 	"bastide/internal/scaleway"
 )
 
@@ -28,6 +29,26 @@ func (p planner) refuseUpgradeDuringRestore(v *operation.Survey, awaitRestores r
 				"it; then raise the engine", advice.Up()))
 	}
 	return nil
+}
+
+// noteCutOff keeps the error of an upgrade that is stopped, because the run's own error then only says that.
+func (u *up) noteCutOff(p *operation.Proposal) {
+	apply := p.Apply
+	p.Apply = func(ctx context.Context, report operation.Report) error {
+		return apply(ctx, func(e run.Event) {
+			if errors.Is(e.Err, scaleway.ErrDatabaseCutOff) {
+				u.cutOff = e.Err
+			}
+			report(e)
+		})
+	}
+}
+
+// warnOfCutOff says that clients cannot reach the database, unless the run's error does.
+func (u *up) warnOfCutOff(runErr error) {
+	if u.cutOff != nil && !errors.Is(runErr, scaleway.ErrDatabaseCutOff) {
+		u.User.Notice("warning: " + u.cutOff.Error())
+	}
 }
 
 // outliveUndoneUpgrade lets the run go on if a failed upgrade has left the database at another address. The next plans

@@ -22,7 +22,7 @@ func withRaisedEngine(t *testing.T, test func(world)) {
 		w.Patch("services: {postgres: {engine: PostgreSQL-17}}")
 		test(w)
 	}, estatetest.Database, estatetest.Backups, "backup: {postgres: true}",
-		"services: {postgres: {engine: PostgreSQL-16, users: [{name: app, namespaces: [default]}]}}")
+		"services: {postgres: {engine: PostgreSQL-16, users: [{name: app, namespaces: [default, kube-public]}]}}")
 }
 
 func (w world) database() blueprint.Postgres {
@@ -71,12 +71,12 @@ func TestOneRunUpgradesTheDatabaseAndItsSecret(t *testing.T) {
 				}
 
 				now := w.database()
-				if now.Engine != want.engine || (!want.moves && now.Address != before.Address) {
+				if now.Engine != want.engine || want.moves != (now.Address != before.Address) {
 					w.Errorf("the database has %s at %s, and was at %s", now.Engine, now.Address, before.Address)
 				}
-				host := w.secretKey("PGHOST")
-				if host != now.Address.Addr().String() || w.secretKey("PGPASSWORD") != password {
-					w.Errorf("the Secret has %s for %s, or another password", host, now.Address)
+				w.wantSecretsAt(now.Address)
+				if w.secretKey("PGPASSWORD") != password {
+					w.Error("the Secret has another password")
 				}
 				if renewed := w.secretKey("DATABASE_CA_CERT") != certificate; renewed != upgraded {
 					w.Errorf("the Secret has a new certificate: %t", renewed)

@@ -70,6 +70,7 @@ type up struct {
 	clearing   bool  // the run deletes the old nodes of lost zones
 	reattaches bool  // it has proposed to recreate the attachment of the gateway
 	undone     error // see outliveUndoneUpgrade
+	cutOff     error // see noteCutOff
 
 	systemDisks map[string]blueprint.DiskNote // of the nodes to reinstall
 }
@@ -138,6 +139,7 @@ func (u *up) run(ctx context.Context) error {
 	if err != nil && !errors.Is(err, operation.ErrDryRun) {
 		u.revocation.warn()
 	}
+	u.warnOfCutOff(err)
 	if u.undone != nil {
 		return errors.Join(u.undone, err)
 	}
@@ -220,6 +222,7 @@ func (u *up) converge(_ context.Context, v *operation.Survey) (*operation.Propos
 	}
 	u.adoptBalancers(p, v)
 	u.outliveUndoneUpgrade(p)
+	u.noteCutOff(p)
 	askForName(p)
 	return p, nil
 }
