@@ -2,6 +2,7 @@ package scaleway
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"slices"
 	"strings"
@@ -11,7 +12,9 @@ import (
 	"github.com/scaleway/scaleway-sdk-go/scw"
 
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/advice"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/plan/price"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/resources"
 )
@@ -23,7 +26,8 @@ func findInstance(ctx context.Context, c *Cloud) (*rdb.Instance, error) {
 	i, err := f.readInstance(ctx, c)
 	if f.upgrade == parked {
 		return nil, outcome.Refuse("the database of "+c.estate.Name+" cannot be used", WhyParked,
-			endUpgrade().And(unpark(i, f.instances...)))
+			// A restore point stores this text, so it must not have a command that loses writes after the upgrade.
+			endUpgrade().And(advice.Sayf("if up is blocked, see `%s`", advice.Bastide("status", advice.Env))))
 	}
 	return i, err
 }
@@ -128,7 +132,24 @@ func databaseCopy(c *Cloud, f *found, i, chosen *rdb.Instance) Item {
 	if public := endpointsOf(i, func(e *rdb.Endpoint) bool { return e.PrivateNetwork == nil }); len(public) > 0 {
 		more += "; it has a public endpoint, " + strings.Join(public, " and ") + ", and may accept the estate's passwords"
 	}
-	if chosen != nil && orZero(i.CreatedAt).Before(orZero(chosen.CreatedAt)) {
+	name := called(string(it.Kind), it.Name, it.CloudID, it.Zone)
+	awaited := func(holder *rdb.Instance) bool {
+		return parks(holder, chosen) && tagged(i.Tags, tagUpgrade) == holder.ID
+	}
+	switch {
+	case chosen == nil:
+	case slices.ContainsFunc(f.instances, awaited):
+		it.todo = "the " + name + " is the copy of an unfinished upgrade, which the next up can make the database" + more
+		return it
+	case upgradedFrom(chosen) == i.ID:
+		remove := advice.Command{"scw", "rdb", "instance", "delete", i.ID, "region=" + string(i.Region)}
+		it.todo = fmt.Sprintf("the %s is the former instance, with %s; it costs %s euros a month%s; when you have "+
+			"checked the upgraded data and taken a restore point, delete it with `%s`", name, i.Engine,
+			price.Monthly(it.Spec).Euros(2), more, remove)
+		return it
+	case upgradedFrom(i) == chosen.ID:
+		more += "; it is the upgraded instance, and may have writes that the database lacks"
+	case orZero(i.CreatedAt).Before(orZero(chosen.CreatedAt)):
 		more += "; it may have writes that the database lacks, such as those during an upgrade"
 	}
 	it.todo = it.copyLine(c, more)

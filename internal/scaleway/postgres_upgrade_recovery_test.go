@@ -84,12 +84,18 @@ func TestAParkedEndpointCanBeGivenBackByHand(t *testing.T) {
 
 				_, err := scaleway.DatabaseBackups{Cloud: w.cloud()}.Instance(t.Context())
 				wantError(t, err, outcome.Refused, scaleway.WhyParked)
-				command := migrate.FindStringSubmatch(err.Error())
-				if command == nil || command[2] != w.old {
-					t.Fatalf("no way back to %s: %v", w.old, err)
+				if migrate.MatchString(err.Error()) {
+					t.Errorf("a restore point would store a command that later loses writes: %v", err)
 				}
 				_, live := w.upgradePlan()
 				reports := []string{w.action(databaseStep).Remedy.Text, strings.Join(live.Pending, "\n")}
+				command := migrate.FindStringSubmatch(reports[0])
+				if command == nil || command[2] != w.old {
+					t.Fatalf("no way back to %s: %v", w.old, reports[0])
+				}
+				if !strings.Contains(reports[1], "is the copy of an unfinished upgrade") {
+					t.Errorf("the plan does not know the upgrade's copy: %s", reports[1])
+				}
 				w.estate.Services.Postgres.Engine = "PostgreSQL-99"
 				for _, report := range append(reports, w.upgradeAction().Remedy.Text) {
 					if !strings.Contains(report, command[0]) {
@@ -114,6 +120,10 @@ func TestAParkedEndpointCanBeGivenBackByHand(t *testing.T) {
 				converge() // the second plan has the new address
 				w.wantServing(engine)
 				w.wantNoPublicEndpoint()
+				_, live = w.upgradePlan()
+				if deletes := strings.Contains(strings.Join(live.Pending, "\n"), "delete "+w.old); deletes != (engine == newEngine) {
+					t.Errorf("with %s, the plan says %q", engine, live.Pending)
+				}
 			})
 		}
 	}

@@ -112,8 +112,8 @@ func (c Customers) RefuseIncomplete(e *estate.Estate) error {
 }
 
 func completeAdvice(name string) advice.Advice {
-	return advice.Sayf("run `%s | %s`", advice.Bastide("render", "tenant", advice.Env, name),
-		advice.Kubectl("apply", "--selector", tenant.LimitsLabel.String(), "--filename", "-"))
+	apply := advice.Kubectl("apply", "--selector", tenant.LimitsLabel.String(), "--filename", "-")
+	return advice.Sayf("run `%s | %s`", advice.Bastide("render", "tenant", advice.Env, name), apply)
 }
 
 func (r Rollout) readCustomers(ctx context.Context) (found Customers, namespaces []core.Namespace, err error) {

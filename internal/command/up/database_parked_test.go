@@ -37,6 +37,7 @@ func TestStatusReportsAParkedDatabaseUntilUpHasRun(t *testing.T) {
 			w.Fatalf("want database-parked first, got %+v", found)
 		}
 		w.Want("it finishes the upgrade, or undoes it", found[0].Advice.Text)
+		w.Want("scw rdb endpoint migrate", found[0].Advice.Text)
 
 		w.up(Options{})
 		if found := w.problems(); slices.ContainsFunc(found, isParked) {
