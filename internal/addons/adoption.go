@@ -95,6 +95,8 @@ func (r *rollout) adopt(ctx context.Context) error {
 		return !r.application || listed[object.RefOf(o).Key()] || object.HoldsData(object.RefOf(o))
 	})
 
+	r.api.Expect(ctx, joining)
+	defer r.api.Expect(ctx, nil) // all later steps need fresh readings
 	return object.Each(ctx, joining, func(ctx context.Context, o *kube.Object) error {
 		return r.ApplyWithRetries(ctx, o, "was not applied", func(ctx context.Context) error {
 			have, err := r.api.Find(ctx, o)

@@ -68,6 +68,7 @@ type rollout struct {
 	has          inventory // as save writes it
 	dependencies dependencies
 	labelled     []core.Namespace // those of tenants
+	stored       sync.Map         // the objects that were ready as soon as they were applied
 	replaced     sync.Map         // the stuck pods that it has deleted
 }
 
@@ -291,6 +292,9 @@ func (r *rollout) PutOnce(ctx context.Context, o *kube.Object) error {
 	if _, is := object.Defines(o); is && err == nil && have != nil && now.GetGeneration() != have.GetGeneration() {
 		r.defined.Store(o.GetName(), time.Now())
 	}
+	if err == nil && isReadyAtOnce(now) {
+		r.stored.Store(o, true)
+	}
 	if kind, has := r.dependencies.kinds[object.RefOf(o).GroupKind()]; has && kube.Refused(err) && r.redefined(ctx, kind) {
 		return errors.New(why(o, withoutSecrets(err, o, have))) // not final
 	}
@@ -302,11 +306,20 @@ func (r *rollout) PutOnce(ctx context.Context, o *kube.Object) error {
 	return withoutSecrets(err, o, have)
 }
 
+// isReadyAtOnce reports whether no controller has to act before an object is ready.
+func isReadyAtOnce(o *kube.Object) bool {
+	kinds := []string{"ConfigMap", "Secret", "ServiceAccount", "Role", "RoleBinding", "NetworkPolicy"}
+	return slices.Contains(kinds, o.GetKind()) && !object.RefOf(o).Custom() && o.GetDeletionTimestamp() == nil
+}
+
 // await waits until objects are ready.
 func (r *rollout) await(ctx context.Context, wave []*kube.Object) error {
 	r.starting.Add(1)
 	defer r.starting.Add(-1)
 	return object.Each(ctx, wave, func(ctx context.Context, o *kube.Object) error {
+		if _, ready := r.stored.Load(o); ready {
+			return nil
+		}
 		if err := r.rollProxy(ctx, o); err != nil {
 			return err
 		}

@@ -1,7 +1,6 @@
 package addons
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -10,8 +9,6 @@ import (
 
 	core "k8s.io/api/core/v1"
 
-	"bastide/internal/addons/argo"
-	"bastide/internal/addons/hooks"
 	"bastide/internal/addons/object"
 	"bastide/internal/addons/tenants"
 	"bastide/internal/estate"
@@ -21,42 +18,6 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 )
-
-// findLeftover reads an object that has left an add-on. If the object must not be deleted, spared says why. have is
-// nil if there is nothing to delete or to report.
-func (l *Layer) findLeftover(
-	ctx context.Context, api *kube.Client, name string, all []addOn, has inventory, r object.Ref,
-) (have *kube.Object, spared string, err error) {
-	if have, err = api.Find(ctx, r.Object()); err != nil || have == nil {
-		return nil, "", err
-	}
-	var namesakes []*kube.Object
-	for _, a := range all {
-		for _, o := range a.everything() {
-			if o.GetKind() == r.Kind && o.GetName() == r.Name {
-				namesakes = append(namesakes, o)
-			}
-		}
-	}
-	if wanted, err := stillWanted(ctx, api, namesakes, have); wanted {
-		return nil, "", err
-	}
-	switch spared = cmp.Or(object.ReasonToKeep(have), otherOwner(have)); {
-	case spared != "":
-	case !object.IsDeletable(have):
-		spared = notCreated
-	case hooks.Outlasts(have):
-		spared = "it is a hook that can hold data, which Helm leaves too"
-	case outlivesTenant(all, r):
-		spared = "the tenant's namespace stays, and its pods keep running"
-	default:
-		spared, err = argo.KeptByGit(ctx, api, l.Estate, name, have)
-	}
-	if spared == "" && err == nil && IsApplication(l.Estate, name) {
-		spared, err = unlocksData(ctx, api, has, have)
-	}
-	return have, spared, err
-}
 
 // withoutUsed splits what has left an add-on into what can go, and what has to wait, with the reasons.
 func (l *Layer) withoutUsed(
@@ -146,24 +107,24 @@ func (l *Layer) leaving(
 		return err
 	}
 	var foreign []object.Ref
-	for _, r := range old {
-		have, spared, err := l.findLeftover(ctx, api, name, all, known[name], r)
+	for i, found := range findLeftovers(ctx, l, api, name, all, known[name], old) {
+		r := old[i]
 		switch {
-		case api.Hidden(err) && !object.HoldsData(r): // only its annotations could save it
+		case api.Hidden(found.err) && !object.HoldsData(r): // only its annotations could save it
 			addLines(&o, distinct(r).Line(plan.ObjectDeleted))
 			o.Uncompared = append(o.Uncompared, r.String())
-		case err != nil:
-			return err
-		case have == nil:
-		case spared != "":
-			o.Detail.Add(plan.Line{Op: plan.ObjectStays, Object: r.Planned(), Why: spared})
-			if spared == notCreated {
+		case found.err != nil:
+			return found.err
+		case found.have == nil:
+		case found.spared != "":
+			o.Detail.Add(plan.Line{Op: plan.ObjectStays, Object: r.Planned(), Why: found.spared})
+			if found.spared == notCreated {
 				foreign = append(foreign, r)
 			}
 		default:
 			addLines(&o, deletedLine(r))
-			noteExternalRecord(&o, have)
-			if err := guard.planDeletion(ctx, &o, have, all); err != nil {
+			noteExternalRecord(&o, found.have)
+			if err := guard.planDeletion(ctx, &o, found.have, all); err != nil {
 				return err
 			}
 		}
@@ -235,13 +196,14 @@ func (r *rollout) prune(ctx context.Context, old []object.Ref) error {
 		}
 	}
 	guard := r.guard()
+	file := indexWanted(r.all)
 	for _, o := range custom { // all are asked to go before one is waited for: it may wait for another
-		if err := r.remove(ctx, guard, o, false); err != nil {
+		if err := r.remove(ctx, guard, file, o, false); err != nil {
 			return err
 		}
 	}
 	for _, o := range slices.Concat(custom, webhooks, rest) {
-		if err := r.remove(ctx, guard, o, object.RefOf(o).Custom()); err != nil {
+		if err := r.remove(ctx, guard, file, o, object.RefOf(o).Custom()); err != nil {
 			return err
 		}
 	}
@@ -250,10 +212,10 @@ func (r *rollout) prune(ctx context.Context, old []object.Ref) error {
 
 // remove deletes an object, unless findLeftover spares it. If gone is true, it fails while finalizers hold the
 // deleted object, and so waits for them.
-func (r *rollout) remove(ctx context.Context, guard *volumeGuard, o *kube.Object, gone bool) error {
+func (r *rollout) remove(ctx context.Context, guard *volumeGuard, file wantedObjects, o *kube.Object, gone bool) error {
 	var held *kube.Object
 	err := r.Insist(ctx, o, "was not deleted", forAnswer, func(ctx context.Context) error {
-		have, spared, err := r.findLeftover(ctx, r.api, r.name, r.all, r.has, object.RefOf(o))
+		have, spared, err := r.findLeftover(ctx, r.api, r.name, file, r.has, object.RefOf(o))
 		switch {
 		case err == nil && spared != "" && spared == otherOwner(have):
 			return r.giveBack(ctx, have)
