@@ -2,6 +2,7 @@ package addons
 
 import (
 	"cmp"
+	"slices"
 
 	"bastide/internal/kube"
 	"bastide/internal/plan"
@@ -28,4 +29,11 @@ func wantedOf(all []addOn, live plan.Live, mistake error) Wanted {
 		}
 	}
 	return w
+}
+
+// UsesNamespace reports whether an add-on has objects in a namespace.
+func (w Wanted) UsesNamespace(addOn, namespace string) bool {
+	return slices.ContainsFunc(findAddOn(w.all, addOn).everything(), func(o *kube.Object) bool {
+		return o.GetNamespace() == namespace
+	})
 }

@@ -51,7 +51,12 @@ func (v *Survey) handsOut(a plan.Action, thing estate.Inherited) bool {
 		return creates(blueprint.KindDNSRecord, blueprint.RecordName(thing.Name, e.DNS.Zone))
 	case "edge.hosts.[]": // without its record, the host's certificate would never be ready
 		return creates(blueprint.KindDNSRecord, strings.ToLower(thing.Name)) || applies(estate.EdgeCertificatesName)
-	case "tenants.namespaces.[]", "tenants.namespaces.[].people", "tenants.namespaces.[].groups", "tenants.provisioners":
+	case "tenants.namespaces.[]": // another add-on would create its namespace, and wait for the quota in vain
+		if step.Kind == blueprint.KindAddOn && !applies(estate.TenantsName) {
+			return v.AddOns != nil && v.AddOns.Wanted.UsesNamespace(step.Name, thing.Name)
+		}
+		fallthrough
+	case "tenants.namespaces.[].people", "tenants.namespaces.[].groups", "tenants.provisioners":
 		return applies(estate.TenantsName) && a.Op == plan.Update // a new one confines what other add-ons bring
 	case "addons.manifests.[].kustomization":
 		return applies(thing.Name)
