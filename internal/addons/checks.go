@@ -20,6 +20,15 @@ type checked struct {
 	supply unmet.Supply
 }
 
+// complete returns an add-on with what the cluster decides about it.
+func (c checked) complete(ctx context.Context, a addOn) (addOn, error) {
+	a, err := a.withRandomValues(ctx, c.api)
+	if err == nil {
+		a.foreign, err = findForeign(ctx, c.api, c.Estate, a, c.all, c.known)
+	}
+	return a, err
+}
+
 // addOnChecks run for each add-on that could be compared with the cluster.
 var addOnChecks = []func(context.Context, checked, addOn, []seen) []string{
 	func(_ context.Context, _ checked, a addOn, sights []seen) []string {

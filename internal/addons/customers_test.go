@@ -307,8 +307,8 @@ func (c platform) checksPrintedValues() {
 	c.estate.Kubernetes.Version = version
 }
 
-// reinstallsGate also plays a namespace that an earlier release left without a quota. Kubernetes's issue 130887 reports
-// that parameters freeze after the last binding has been removed.
+// reinstallsGate also plays a namespace that has only the label. According to Kubernetes's issue 130887, parameters
+// can freeze after the last binding has been removed.
 func (c platform) reinstallsGate() {
 	t := c.estate.Tenants
 	quota := t.Quota

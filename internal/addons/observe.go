@@ -134,10 +134,7 @@ func (l *Layer) observeWith(
 	var group sync.WaitGroup
 	for i, a := range all {
 		group.Go(func() {
-			if all[i], errs[i] = a.withRandomValues(ctx, api); errs[i] == nil {
-				all[i].foreign, errs[i] = findForeign(ctx, api, l.Estate, a, shared.all, known)
-			}
-			if errs[i] == nil {
+			if all[i], errs[i] = shared.complete(ctx, a); errs[i] == nil {
 				sights[i], errs[i] = lookAll(ctx, api, all[i], known[a.name])
 			}
 		})

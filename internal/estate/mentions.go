@@ -79,8 +79,8 @@ func findUnmentioned(merged *yaml.Node, extendsEnvironment bool) (all []unmentio
 	// The default of gitops.path is in no file.
 	if from := valueAt(merged, "gitops", "repository"); extendsEnvironment && from != nil && from.Line >= linesPerFile {
 		if path := valueAt(merged, "gitops", "path"); path == nil || path.Value == "" {
-			all = append(all, unmentioned{personal{path: "gitops.path", why: sameApplications}, []step{{name: "gitops"}, {name: "path"}},
-				&yaml.Node{Kind: yaml.ScalarNode, Value: ".", Line: from.Line}})
+			all = append(all, unmentioned{personal{path: "gitops.path", why: sameApplications},
+				[]step{{name: "gitops"}, {name: "path"}}, &yaml.Node{Kind: yaml.ScalarNode, Value: ".", Line: from.Line}})
 		}
 	}
 	return all

@@ -72,9 +72,36 @@ func TestTheWayBackNamesOnlyTheFormerInstance(t *testing.T) {
 	wantWayBack(newEngine, "")
 }
 
+// wantWayBack returns the command that gives a parked endpoint back, with its endpoint and instance.
+func wantWayBack(t *testing.T, w *upgradeWorld) []string {
+	t.Helper()
+	migrate := regexp.MustCompile(`scw rdb endpoint migrate endpoint-id=(\S+) instance-id=(\S+) region=fr-par`)
+	_, err := scaleway.DatabaseBackups{Cloud: w.cloud()}.Instance(t.Context())
+	wantError(t, err, outcome.Refused, scaleway.WhyParked)
+	if migrate.MatchString(err.Error()) {
+		t.Errorf("a restore point would store a command that later loses writes: %v", err)
+	}
+	_, live := w.upgradePlan()
+	reports := []string{w.action(databaseStep).Remedy.Text, strings.Join(live.Pending, "\n")}
+	command := migrate.FindStringSubmatch(reports[0])
+	if command == nil || command[2] != w.old {
+		t.Fatalf("no way back to %s: %v", w.old, reports[0])
+	}
+	if !strings.Contains(reports[1], "is the copy of an unfinished upgrade") {
+		t.Errorf("the plan does not know the upgrade's copy: %s", reports[1])
+	}
+	w.estate.Services.Postgres.Engine = "PostgreSQL-99"
+	for _, report := range append(reports, w.upgradeAction().Remedy.Text) {
+		if !strings.Contains(report, command[0]) {
+			t.Errorf("%q lacks %s", report, command[0])
+		}
+	}
+
+	return command
+}
+
 func TestAParkedEndpointCanBeGivenBackByHand(t *testing.T) {
 	t.Parallel()
-	migrate := regexp.MustCompile(`scw rdb endpoint migrate endpoint-id=(\S+) instance-id=(\S+) region=fr-par`)
 	for _, faults := range []string{"{}", "disprove: [endpoint-move]"} {
 		for _, next := range []string{oldEngine, newEngine, "another command"} {
 			t.Run(faults+", "+next, func(t *testing.T) {
@@ -82,27 +109,7 @@ func TestAParkedEndpointCanBeGivenBackByHand(t *testing.T) {
 				w := newUpgradeWorld(t, faults)
 				w.interruptWhenCopied()
 
-				_, err := scaleway.DatabaseBackups{Cloud: w.cloud()}.Instance(t.Context())
-				wantError(t, err, outcome.Refused, scaleway.WhyParked)
-				if migrate.MatchString(err.Error()) {
-					t.Errorf("a restore point would store a command that later loses writes: %v", err)
-				}
-				_, live := w.upgradePlan()
-				reports := []string{w.action(databaseStep).Remedy.Text, strings.Join(live.Pending, "\n")}
-				command := migrate.FindStringSubmatch(reports[0])
-				if command == nil || command[2] != w.old {
-					t.Fatalf("no way back to %s: %v", w.old, reports[0])
-				}
-				if !strings.Contains(reports[1], "is the copy of an unfinished upgrade") {
-					t.Errorf("the plan does not know the upgrade's copy: %s", reports[1])
-				}
-				w.estate.Services.Postgres.Engine = "PostgreSQL-99"
-				for _, report := range append(reports, w.upgradeAction().Remedy.Text) {
-					if !strings.Contains(report, command[0]) {
-						t.Errorf("%q lacks %s", report, command[0])
-					}
-				}
-
+				command := wantWayBack(t, w)
 				request := &rdb.MigrateEndpointRequest{EndpointID: command[1], InstanceID: command[2]}
 				must(w.databases().MigrateEndpoint(request))(w)
 				w.rows.insert() // the copy of the interrupted upgrade lacks this row
@@ -120,7 +127,7 @@ func TestAParkedEndpointCanBeGivenBackByHand(t *testing.T) {
 				converge() // the second plan has the new address
 				w.wantServing(engine)
 				w.wantNoPublicEndpoint()
-				_, live = w.upgradePlan()
+				_, live := w.upgradePlan()
 				if deletes := strings.Contains(strings.Join(live.Pending, "\n"), "delete "+w.old); deletes != (engine == newEngine) {
 					t.Errorf("with %s, the plan says %q", engine, live.Pending)
 				}

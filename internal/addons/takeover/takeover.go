@@ -25,7 +25,7 @@ type program struct {
 
 var programs = map[string]program{
 	estate.CiliumName:          {"network plug-in", "addons.cilium", configuresCNI},
-	estate.CloudControllerName: {"cloud controller", "addons.cloudController", hasImage("scaleway-cloud-controller-manager")},
+	estate.CloudControllerName: {"cloud controller", "addons.cloudController", hasImage("scaleway-cloud-controller")},
 	estate.StorageName:         {"storage driver", "addons.storage", hasImage("scaleway-csi")},
 }
 

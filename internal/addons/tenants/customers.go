@@ -80,7 +80,9 @@ type limiting[Spec any] struct {
 
 // compareSpecs says for each namespace with such an object whether it can stay. One that bastide wrote for a single
 // tenant can, so that a tenant gets no more when it leaves the file.
-func compareSpecs[Spec any](ctx context.Context, api *kube.Client, r kube.Resource, want Spec) (map[string]bool, error) {
+func compareSpecs[Spec any](
+	ctx context.Context, api *kube.Client, r kube.Resource, want Spec,
+) (map[string]bool, error) {
 	all, err := api.ListAs[limiting[Spec]](ctx, r, kube.WithFields("metadata.name="+tenant.OwnName))
 	fits := map[string]bool{}
 	for _, o := range all {
@@ -140,9 +142,10 @@ func (r Rollout) limitCustomers(ctx context.Context) error {
 	if err := r.changeEach(ctx, found.Behind, mergeQuota); err != nil {
 		return err
 	}
-	return r.changeEach(ctx, found.Behind, func(ctx context.Context, api *kube.Client, _ *estate.Estate, name string) error {
+	inForce := func(ctx context.Context, api *kube.Client, _ *estate.Estate, name string) error {
 		return CompleteQuota(ctx, api, kube.ResourceQuotas.In(name).Named(tenant.OwnName))
-	})
+	}
+	return r.changeEach(ctx, found.Behind, inForce)
 }
 
 // changeEach skips the customers that are deleted meanwhile.
@@ -180,7 +183,8 @@ func replaceLimits(ctx context.Context, api *kube.Client, e *estate.Estate, name
 	if err != nil {
 		return err
 	}
-	return api.ReplaceSpec(ctx, tenant.CustomerManager, kube.ResourceQuotas.In(namespace).Named(tenant.OwnName), quota.Spec)
+	uri := kube.ResourceQuotas.In(namespace).Named(tenant.OwnName)
+	return api.ReplaceSpec(ctx, tenant.CustomerManager, uri, quota.Spec)
 }
 
 // createLimits creates the quota and the limits that a customer lacks.

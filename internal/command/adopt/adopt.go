@@ -111,7 +111,8 @@ func look(ctx context.Context, s *session.Session, chosen map[string]string) (i 
 		return i, err
 	}
 	if shut, ok := errors.AsType[*outcome.Error](v.Shut); ok {
-		return i, outcome.CannotTell(shut.What, shut.Why, "make sure that the gateway's bastion allows your address, then run the command again")
+		return i, outcome.CannotTell(shut.What, shut.Why,
+			"make sure that the gateway's bastion allows your address, then run the command again")
 	}
 	p := v.Plan()
 	i.After = v
@@ -127,7 +128,8 @@ func mayImport(s *session.Session) error {
 	}
 	there, err := s.Vault().Exists()
 	if err == nil && !there {
-		return outcome.Refuse("there is no secrets bundle", "import needs the secrets of the existing cluster to read its nodes",
+		return outcome.Refuse("there is no secrets bundle",
+			"import needs the secrets of the existing cluster to read its nodes",
 			advice.Sayf("run `%s`", advice.Bastide("secrets", "import", advice.Env, "FILE")))
 	}
 	return err
@@ -140,7 +142,8 @@ var fileKeys = map[blueprint.Kind]map[string]string{
 	blueprint.KindLoadBalancer: {"type": "api.loadBalancer"},
 	blueprint.KindServer:       {"type": "type"},
 	blueprint.KindVolume:       {"size": "disk.size", "iops": "disk.iops"},
-	blueprint.KindPostgres: {"engine": "services.postgres.engine", "type": "services.postgres.type", "size": "services.postgres.volume.size",
+	blueprint.KindPostgres: {"engine": "services.postgres.engine", "type": "services.postgres.type",
+		"size": "services.postgres.volume.size",
 		"iops": "services.postgres.volume.iops", "high availability": "services.postgres.highAvailability",
 		"backup": "services.postgres.backup (everyHours, keepDays, disabled)"},
 	blueprint.KindSecret: {"protected": "protected"},
@@ -172,7 +175,8 @@ func checkValues(s *session.Session, p plan.Plan) error {
 	if len(lines) == 0 {
 		return nil
 	}
-	return outcome.Refuse("the file has other values than the resources", "describe what exists first, and change it after the import", "set "+strings.Join(lines, "; "))
+	return outcome.Refuse("the file has other values than the resources",
+		"describe what exists first, and change it after the import", "set "+strings.Join(lines, "; "))
 }
 
 // tag gives the matches the estate's tags.

@@ -12,8 +12,8 @@ import (
 	"bastide/internal/estate"
 )
 
-// RBAC cannot select namespaces by label. So a provisioner's role covers all of them, and a policy limits it to those of
-// customers. Without that policy, a provisioner could bind itself in kube-system.
+// RBAC cannot select namespaces by label. So a provisioner's role covers all of them, and a policy limits it to those
+// of customers. Without that policy, a provisioner could bind itself in kube-system.
 const (
 	ProvisionerPolicy = prefix + "-provisioners"
 	ProvisionerRole   = "bastide:provisioner" // and its binding

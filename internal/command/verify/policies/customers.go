@@ -52,7 +52,9 @@ func scratchMeta() meta.ObjectMeta {
 	return meta.ObjectMeta{Name: tenant.OwnName, Annotations: map[string]string{object.Managed: "yes"}}
 }
 
-func (c *Checker) createScratch[T core.ResourceQuota | core.LimitRange](ctx context.Context, r kube.Resource, o T) error {
+func (c *Checker) createScratch[T core.ResourceQuota | core.LimitRange](
+	ctx context.Context, r kube.Resource, o T,
+) error {
 	if err := c.api.Post(ctx, r.Path()+"?fieldManager="+tenant.CustomerManager, o); !apierrors.IsAlreadyExists(err) {
 		return err
 	}
