@@ -45,7 +45,7 @@ func refuseTaken(namespaces []core.Namespace, mentioned []string, objects []*kub
 	}
 	slices.Sort(taken)
 	return outcome.Refuse("the file names tenants that bastide has not created: "+words.FirstFew(taken, 5),
-		"whoever works there would get what the file gives to that namespace",
+		"their members would get what the file gives to those namespaces",
 		advice.Sayf("use another name in the file; or, if you mean this tenant, run `%s`", manageNamespace(taken...)))
 }
 
