@@ -42,7 +42,6 @@ func (r *restore) cautions(ctx context.Context, v *operation.Survey, m members, 
 	return slices.Concat(
 		held,
 		r.scope.describe(addOns.FileLacks || addOns.err != nil),
-		describeCustomers(v.Estate),
 		r.displaced(),
 		stores,
 		r.gitQuestion(ctx, v, d),

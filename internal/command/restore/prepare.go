@@ -53,7 +53,7 @@ func (c cluster) Prepare(d *Data, token string) error {
 		return fmt.Errorf("preparing the snapshot %s: %w", d.ID, err)
 	}
 
-	d.stale = findStaleRights(e, d.file, keys)
+	d.stale = findStaleRights(e, d, keys)
 	if err := d.stale.remove(e, d.file, keys); err != nil {
 		return fmt.Errorf("taking old rights out of the snapshot %s: %w", d.ID, err)
 	}

@@ -33,6 +33,8 @@ type Revived struct {
 	// Uncompared says that the etcd snapshot could not be compared with the running cluster. The two lists then
 	// contain the credentials that the people in Left could read.
 	Uncompared bool `json:"uncompared,omitempty"`
+
+	customers int // how many unlisted tenants come back without their members
 }
 
 // revivedBy reviews the data with which etcd starts. It caches the answer for the result, because the cluster to
@@ -61,7 +63,7 @@ func (c cluster) Review(ctx context.Context, running *operation.Survey, d *Data)
 		return Revived{Doubt: err.Error(), Uncompared: true}
 	}
 	if d.stale == nil { // a member's data is prepared only after the confirmation prompt
-		d.stale = findStaleRights(c.Estate, d.file, keys)
+		d.stale = findStaleRights(c.Estate, d, keys)
 	}
 
 	var now *credentials
@@ -75,7 +77,7 @@ func (c cluster) Review(ctx context.Context, running *operation.Survey, d *Data)
 
 // review compares etcd data with the current credentials of the cluster. now is nil if those are unknown.
 func review(d *Data, keys snapshot.Keys, now *credentials) Revived {
-	r := Revived{Left: d.stale.holders}
+	r := Revived{Left: d.stale.holders, customers: len(d.stale.customers)}
 	if d.stale.err != nil {
 		r.Doubt = d.stale.err.Error()
 	}
@@ -235,8 +237,13 @@ func (r Revived) Warnings() (lines []string) {
 	return lines
 }
 
-// Duties says how to revoke the old tokens and passwords again.
+// Duties says how to bring back the members of tenants, and how to revoke the old tokens and passwords again.
 func (r Revived) Duties() (lines []string) {
+	if r.customers > 0 {
+		lines = append(lines, "let your platform apply its tenants' objects again: the members of "+
+			words.Count(r.customers, "unlisted tenant")+" are left out, because some may have left")
+	}
+
 	accounts := byNamespace(r.ServiceAccounts)
 	for _, name := range slices.Sorted(maps.Keys(accounts)) {
 		lines = append(lines, advice.Sayf(

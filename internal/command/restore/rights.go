@@ -14,6 +14,7 @@ import (
 
 	"bastide/internal/addons"
 	"bastide/internal/estate"
+	"bastide/internal/estate/tenant"
 	"bastide/internal/talos/snapshot"
 )
 
@@ -22,11 +23,12 @@ type staleRights struct {
 	holders    []string // sorted
 	namespaces []string // the tenant namespaces in which the holders worked, sorted
 	objects    []string // the keys of the objects that have the rights
+	customers  []string // the keys of the bindings of unlisted tenants, whose present members only their platform knows
 	err        error    // why the snapshot may keep some
 }
 
-func findStaleRights(e *estate.Estate, f *os.File, keys snapshot.Keys) *staleRights {
-	objects, err := typedObjects(f, keys, func(key string) bool {
+func findStaleRights(e *estate.Estate, d *Data, keys snapshot.Keys) *staleRights {
+	objects, err := typedObjects(d.file, keys, func(key string) bool {
 		resource, _, _ := strings.Cut(key, "/")
 		return addons.GivesRights(resource, path.Base(key))
 	})
@@ -43,6 +45,10 @@ func findStaleRights(e *estate.Estate, f *os.File, keys snapshot.Keys) *staleRig
 	}
 
 	for key, o := range objects {
+		if isCustomerBinding(o) && !d.ofMember { // an etcd member has the newest data
+			s.customers = append(s.customers, key)
+			continue
+		}
 		stale, _ := addons.TrimRights(e, o)
 		for _, right := range stale {
 			s.objects = append(s.objects, key)
@@ -61,16 +67,21 @@ func findStaleRights(e *estate.Estate, f *os.File, keys snapshot.Keys) *staleRig
 	return s
 }
 
+func isCustomerBinding(o runtime.Object) bool {
+	b, isBinding := o.(*rbac.RoleBinding)
+	return isBinding && b.RoleRef.Name == tenant.SharedRole
+}
+
 // remove deletes the rights from a marked etcd snapshot. If that fails and the snapshot is still intact, the restore
 // continues with a warning: the snapshot might be the only one, and the add-ons remove the same rights later.
 func (s *staleRights) remove(e *estate.Estate, f *os.File, keys snapshot.Keys) error {
-	if len(s.objects) == 0 {
+	if len(s.objects)+len(s.customers) == 0 {
 		return nil
 	}
 
-	editErr := keys.Rewrite(f, s.objects, func(o runtime.Object) bool {
+	editErr := keys.Rewrite(f, slices.Concat(s.objects, s.customers), func(o runtime.Object) bool {
 		_, keep := addons.TrimRights(e, o)
-		return keep
+		return keep && (len(s.customers) == 0 || !isCustomerBinding(o))
 	})
 	if editErr == nil {
 		return nil
@@ -115,13 +126,4 @@ func toTyped(o *unstructured.Unstructured) (runtime.Object, error) {
 		return nil, err
 	}
 	return typed, runtime.DefaultUnstructuredConverter.FromUnstructured(o.Object, typed)
-}
-
-// describeCustomers warns of the rights that bastide cannot compare with the file.
-func describeCustomers(e *estate.Estate) []string {
-	if e.Tenants == nil || len(e.Tenants.Provisioners) == 0 {
-		return nil
-	}
-	return []string{"Tenants that the file does not list come back as they were, with their members, " +
-		"so let your platform reconcile them afterwards"}
 }

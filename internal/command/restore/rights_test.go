@@ -116,6 +116,22 @@ func TestEtcdStartsWithoutYesterdaysRights(t *testing.T) {
 	wantWords(t, objectsBelow(t, d, "clusterroles/bastide:person:dan"), `"users"`, `!"groups"`)
 }
 
+func TestCustomersComeBackWithoutTheirMembers(t *testing.T) {
+	const key = "rolebindings/globex/" + tenant.MembersName
+	binding := []byte(`{"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "RoleBinding",
+		"metadata": {"namespace": "globex", "name": "bastide-members"},
+		"roleRef": {"kind": "ClusterRole", "name": "bastide:tenant"}, "subjects": [{"kind": "Group", "name": "oidc:gone"}]}`)
+
+	d := yesterday(t, map[string][]byte{key: binding})
+	wantWords(t, objectsBelow(t, d, "rolebindings/"), `"stays"`, "!oidc:gone")
+	wantWords(t, strings.Join(review(d, snapshot.Keys{}, nil).question(), "."), "members of 1 unlisted tenant")
+
+	newest := databaseWith(t, map[string][]byte{key: binding})
+	newest.ofMember = true
+	must(t, findStaleRights(&estate.Estate{}, newest, snapshot.Keys{}).remove(&estate.Estate{}, newest.file, snapshot.Keys{}))
+	wantWords(t, objectsBelow(t, newest, "rolebindings/"), "oidc:gone")
+}
+
 func TestRestoreNamesLeaversAndWhatIsValidAgain(t *testing.T) {
 	d := yesterday(t, map[string][]byte{})
 	now := &credentials{accounts: map[string]types.UID{"acme/deploy": "new", "acme/same": "old"},
