@@ -14,7 +14,7 @@ import (
 // supplyOf returns what the file provides to workloads.
 func supplyOf(e *estate.Estate, all []addOn) unmet.Supply {
 	var objects []*kube.Object
-	complete := e.GitOps == nil
+	complete := e.GitOps == nil // Argo CD might install a missing class or metrics
 	for _, a := range all {
 		objects = append(objects, a.everything()...)
 		if a.missing != nil && hasUserValues(e, a.name) {

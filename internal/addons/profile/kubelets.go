@@ -14,7 +14,8 @@ const KubeletList = "kubelet-addresses"
 type kubelet struct{ Node, Names string }
 
 // kubeletsOf returns an entry for each node. It takes the addresses from Scaleway, because a node can write any
-// address into its own Node object.
+// address into its own Node object. The list does not stop root on a node: with the join token, it can still pose as
+// any other node. Nor does it affect certificates that were issued earlier.
 func kubeletsOf(e *estate.Estate, f Facts) (out []kubelet) {
 	for _, n := range e.Nodes() {
 		names := []string{n.Name, "(known-when-it-exists)"} // the policy passes over such a word
