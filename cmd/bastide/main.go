@@ -8,6 +8,7 @@ package main
 import (
 	"os"
 
+	"bastide"
 	"bastide/docs"
 	"bastide/internal/cli"
 	_ "bastide/internal/cli/garbage" // paces the garbage collector before other packages start
@@ -15,6 +16,6 @@ import (
 
 func main() {
 	supplyRoots()
-	cli.Manual = docs.Pages
+	cli.Manual = cli.Documents{Pages: docs.Pages, Changelog: bastide.Changelog}
 	os.Exit(cli.Process())
 }

@@ -86,7 +86,7 @@ func strictHelp(root *cobra.Command) {
 	root.InitDefaultHelpCmd()
 	for _, help := range root.Commands() {
 		if help.Name() == "help" {
-			help.Use = "help [COMMAND | all | manual | docs/PAGE.md]"
+			help.Use = "help [COMMAND | all | manual | changelog | docs/PAGE.md[#SECTION]]"
 			help.Short = "Show a command's help, all commands, or a page of the manual"
 			help.Long = ""
 			help.RunE = showHelp
@@ -105,7 +105,7 @@ func showHelp(cmd *cobra.Command, args []string) error {
 			"there is no help for it", "see "+topic.CommandPath()+" --help")
 	}
 
-	text, err := helpOnTopic(cmd.Root(), args[0])
+	text, err := helpOnTopic(cmd.Root(), args[0], pageWidth(cmd.OutOrStdout()))
 	if err != nil {
 		return err
 	}
@@ -114,13 +114,13 @@ func showHelp(cmd *cobra.Command, args []string) error {
 }
 
 // helpOnTopic returns the help for a word that is no command.
-func helpOnTopic(root *cobra.Command, topic string) (string, error) {
+func helpOnTopic(root *cobra.Command, topic string, width int) (string, error) {
 	switch topic {
 	case "all":
 		root.InitDefaultHelpFlag()
 		return allCommands(root), nil
 	case "manual", "docs":
-		return manualIndex(Manual)
+		return Manual.index()
 	}
-	return manualPage(Manual, topic)
+	return Manual.cited(topic, width)
 }

@@ -21,6 +21,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	root "bastide"
 	"bastide/docs"
 	"bastide/internal/cli"
 	accountprobe "bastide/internal/command/probe"
@@ -47,7 +48,7 @@ func TestMain(m *testing.M) {
 		if os.Getenv("WITHOUT_NEWEST_TALOS") != "" { // plays a bastide that was released before its library's Talos
 			estate.TalosMinors = estate.TalosMinors[:slices.Index(estate.TalosMinors, estate.ProvenTalos())]
 		}
-		cli.Manual = docs.Pages
+		cli.Manual = cli.Documents{Pages: docs.Pages, Changelog: root.Changelog}
 		os.Exit(cli.Process())
 	}
 	switch name {
