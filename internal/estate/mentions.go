@@ -263,24 +263,6 @@ func refuseInherited(e *Estate, problems Problems) error {
 		Because(problems)
 }
 
-// Inherited is something that a file takes from its base without a mention.
-type Inherited struct {
-	Field string // such as people.[]
-	Path  string // such as people[ada]
-	Name  string // of the item that it is or belongs to; otherwise its value
-}
-
-func (u unmentioned) inherited() Inherited {
-	thing := Inherited{Field: u.path, Path: u.place(), Name: u.node.Value}
-	if i := slices.IndexFunc(u.steps, func(s step) bool { return s.isItem }); i >= 0 {
-		thing.Name = u.steps[i].name
-	}
-	return thing
-}
-
-// Unmentioned lists what RefuseUnmentioned refuses, for the commands that leave it out instead.
-func Unmentioned(e *Estate) []Inherited { return e.inherited }
-
 // UnmentionedWarnings are for those other commands, which can apply the file too.
 func UnmentionedWarnings(e *Estate) (lines []string) {
 	for _, p := range e.unmentioned {

@@ -98,7 +98,7 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 
 	c.Last = v
 	v.withholdGrants()
-	if len(v.inherited()) > 0 { // only a part of this file is applied
+	if len(v.Inherited) > 0 { // only a part of this file is applied
 		c.Records = team.OnlyKeys
 	}
 	v.SkipChecks = c.Skip

@@ -75,16 +75,18 @@ func (v *Survey) ownersOfNewKey(step blueprint.Step) []estate.Person {
 func (v *Survey) withholdGrants() {
 	// A restore may have to create the database's users again, or the applications would not work.
 	restores := v.Request.Recovery != nil || v.Request.Purpose == session.ForRestore
-	inherited := v.inherited()
+	for _, thing := range v.Unset {
+		v.sayWithheld(leftOut(thing))
+	}
 
 	for i, a := range v.Planned.Actions {
 		var what string
-		handedOut := slices.IndexFunc(inherited, func(thing estate.Inherited) bool { return v.handsOut(a, thing) })
+		handedOut := slices.IndexFunc(v.Inherited, func(thing estate.Inherited) bool { return v.handsOut(a, thing) })
 		switch owners := v.ownersOfNewKey(a.Step); {
 		case a.Op != plan.Create && a.Op != plan.Update:
 			continue
 		case handedOut >= 0:
-			what = "the inherited " + inherited[handedOut].Path + " is left out"
+			what = leftOut(v.Inherited[handedOut])
 		case len(owners) > 0:
 			what = "the SSH key of " + owners[0].Name + " is not registered"
 		case isLogin(a.Step) && !restores && len(v.Estate.OpenLogins()) > 0:
@@ -94,11 +96,17 @@ func (v *Survey) withholdGrants() {
 		}
 
 		v.Planned.Actions[i] = plan.Action{Step: a.Step, Op: plan.Keep, Disruption: plan.None}
-		line := advice.Sayf("%s; `%s` says what the file lacks", what, advice.Bastide("plan", advice.Env)).Text
-		if !slices.Contains(v.Live.Pending, line) {
-			v.Live.Pending = append(slices.Clip(v.Live.Pending), line)
-			v.Planned.Pending = append(slices.Clip(v.Planned.Pending), line)
-		}
+		v.sayWithheld(what)
+	}
+}
+
+func leftOut(thing estate.Inherited) string { return "the inherited " + thing.Path + " is left out" }
+
+func (v *Survey) sayWithheld(what string) {
+	line := advice.Sayf("%s; `%s` says what the file lacks", what, advice.Bastide("plan", advice.Env)).Text
+	if !slices.Contains(v.Live.Pending, line) {
+		v.Live.Pending = append(slices.Clip(v.Live.Pending), line)
+		v.Planned.Pending = append(slices.Clip(v.Planned.Pending), line)
 	}
 }
 

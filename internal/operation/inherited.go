@@ -9,16 +9,6 @@ import (
 	"bastide/internal/plan/blueprint"
 )
 
-// inherited returns what the file takes from its base without a mention, and the estate may not have yet. An earlier
-// release applied such files, and the estate then has all of it.
-func (v *Survey) inherited() []estate.Inherited {
-	all := estate.Unmentioned(v.Estate)
-	if len(all) == 0 || v.Team.FileWasApplied() {
-		return nil
-	}
-	return all
-}
-
 // handsOut reports whether an action would give the estate an inherited thing. What the estate has stays, and is
 // repaired.
 func (v *Survey) handsOut(a plan.Action, thing estate.Inherited) bool {
@@ -62,6 +52,11 @@ func (v *Survey) handsOut(a plan.Action, thing estate.Inherited) bool {
 		return applies(thing.Name)
 	case "gitops.path":
 		return applies(estate.ArgoCDName)
+	case "maintenance.alerts.alertmanager", "maintenance.alerts.webhook", "maintenance.alerts.heartbeat",
+		"store.replica.bucket":
+		return applies(estate.MaintainName) // the pod gets the file's text
+	case "secrets.values.*.secretManager":
+		return step.Kind == blueprint.KindAddOn && v.UsesSecret(step.Name, thing.Name)
 	}
-	return false // a setting of nodes or of the maintenance pod, which no repair can do without
+	return false // the survey has cleared it, or it only says where the estate is
 }

@@ -37,7 +37,8 @@ func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err err
 		Expires: r.Expires, Fenced: inv.Fenced(), DumpedEngine: inv.DumpedEngine})
 	e = e.Reading(s.Values.Value)
 	e.Kubernetes.Version = cmp.Or(r.Kubernetes, e.Kubernetes.Version)
-	v := &Survey{Estate: e, Request: r, Inventory: inv, Images: s.ImageLayer(e)}
+	v := &Survey{Estate: e, Request: r, Inventory: inv, Images: s.ImageLayer(e), Inherited: Unmentioned(s)}
+	v.Unset = estate.Unset(e, v.Inherited)
 	v.lookup = edge.LookupFor(s.Getenv("SCW_API_URL"))
 	v.hostMemory = s.hostMemory
 	v.Simulated = s.Simulated()

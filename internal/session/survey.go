@@ -75,7 +75,9 @@ type Request struct {
 
 // Survey is what the file asks for, and what exists.
 type Survey struct {
-	Estate    *estate.Estate // a copy of the file with the roster of this reading
+	Estate    *estate.Estate     // a copy of the file with the roster of this reading
+	Inherited []estate.Inherited // see Unmentioned
+	Unset     []estate.Inherited // those of them that are cleared in Estate
 	Request   Request
 	Inventory *scaleway.Inventory
 	Graph     *blueprint.Graph

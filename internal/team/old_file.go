@@ -15,7 +15,12 @@ func (r record) isOld(e *estate.Estate) bool {
 // FileIsOld reports that for the file of this run. The team may be nil.
 func (t *Layer) FileIsOld() bool { return t != nil && t.Memory.current().isOld(t.Memory.Estate) }
 
-// FileWasApplied reports whether the estate remembers the file of this run. The team may be nil.
-func (t *Layer) FileWasApplied() bool {
-	return t != nil && slices.Contains(t.Memory.current().Files, t.Memory.Estate.Digest)
+// Unmentioned returns what the file takes from its base without a mention, and the estate may not have yet. An earlier
+// release applied such files, and the estate then has all of it.
+func (m *Memory) Unmentioned() []estate.Inherited {
+	all := estate.Unmentioned(m.Estate)
+	if len(all) == 0 || slices.Contains(m.current().Files, m.Estate.Digest) {
+		return nil
+	}
+	return all
 }

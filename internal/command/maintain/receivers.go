@@ -15,7 +15,13 @@ import (
 func receivers(
 	ctx context.Context, s *session.Session, test bool,
 ) (usable []alert.Receiver, unusable []alert.Delivery) {
-	m := s.Estate.Maintenance
+	own := estate.Estate{Maintenance: s.Estate.Maintenance}
+	for _, thing := range estate.Unset(&own, session.Unmentioned(s)) {
+		if strings.HasPrefix(thing.Field, "maintenance.") { // its heartbeat would hide the silence of the other estate
+			s.Warn([]string{"warning: the inherited " + thing.Path + " is not used until the file mentions it"})
+		}
+	}
+	m := own.Maintenance
 	add := func(kind string, a estate.Address) {
 		url, err := resolve(ctx, s, a)
 		if err != nil {
@@ -31,8 +37,8 @@ func receivers(
 	}
 	add(alert.Alertmanager, m.Alerts.Alertmanager)
 	add(alert.Webhook, m.Alerts.Webhook)
-	own, _ := m.Alerts.Heartbeat.Variable()
-	if test || !m.InCluster || s.Pod() != nil || s.Getenv(own) != "" {
+	variable, _ := m.Alerts.Heartbeat.Variable()
+	if test || !m.InCluster || s.Pod() != nil || s.Getenv(variable) != "" {
 		add(alert.Heartbeat, m.Alerts.Heartbeat)
 	}
 	return usable, unusable

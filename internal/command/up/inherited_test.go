@@ -49,3 +49,24 @@ func TestARepairHandsOutNothingThatTheBaseHasGained(t *testing.T) {
 		}
 	})
 }
+
+func TestARepairUsesNoSettingThatTheBaseHasGained(t *testing.T) {
+	withEstate(t, func(w world) {
+		w.RecordHostKey()
+		w.Write("prod.yaml", "name: prod")
+		w.Patch("extends: prod.yaml")
+		w.up(Options{})
+		w.Write("prod.yaml", "{name: prod, kubernetes: {oidc: {issuer: 'https://login.example.org', clientID: prod}, "+
+			"apiServer: {auditWebhook: {url: 'https://audit.example.org'}}}}")
+
+		result, err := node.Replace(w.Context(), w.Open(), []string{"staging-web-1"}, time.Minute, nil, false)
+		w.Must(err)
+		w.Want("the inherited kubernetes.oidc.clientID is left out", result.Pending...)
+		w.Want("the inherited kubernetes.apiServer.auditWebhook.url is left out", result.Pending...)
+
+		w.Write("prod.yaml", "name: prod")
+		if changes := changesIn(w.plan(Options{})); len(changes) > 0 {
+			w.Errorf("the nodes have got settings of the base: %v", changes)
+		}
+	})
+}
