@@ -49,6 +49,8 @@ func withoutUpgrade(r *round.Round) []problem.Problem {
 }
 
 // upgradeInWindow begins the upgrade that the file asks for. Once it has begun, it runs to its end.
+// It is tried once per window, because a stuck drain would otherwise evict the same pods in every round. Broken
+// applications do not block it, so that a bad commit of one cannot delay fixes for the nodes.
 func upgradeInWindow(ctx context.Context, r *round.Round) error {
 	if slices.ContainsFunc(r.Status.Nodes, func(n talos.NodeStatus) bool { return n.Version == "" }) &&
 		!r.Status.Survey.WithoutTalos() {
