@@ -22,6 +22,10 @@ import (
 //
 // Two of the operator's annotations are needed. The fence keeps existing pods from starting PostgreSQL, but the
 // operator removes it when it adopts claims. So the operator is paused as well.
+//
+// All instances are fenced, because a former primary uploads its pending log before it reads the fence, as soon as it
+// has connected to the current primary. A new serverName before the restore would not help, because the running
+// database would write its newer log there.
 const (
 	fenceAnnotation = "cnpg.io/fencedInstances"
 	allInstances    = `["*"]`
