@@ -68,7 +68,7 @@ type binder struct {
 
 // bind chooses the account by the environment instead of by the shell, if a rehearsal created the environment. It
 // changes the variables of this process, so that the programs which it starts get them too.
-func (r *binder) bind(cmd *cobra.Command, args []string) error {
+func (r *binder) bind(cmd *cobra.Command, args []string, notice func(string)) error {
 	r.simulated.Store(os.Getenv("SCW_ACCESS_KEY") == sim.AccessKey) // this holds even if the region does not answer
 
 	folders := foldersOf(cmd, args)
@@ -93,7 +93,11 @@ func (r *binder) bind(cmd *cobra.Command, args []string) error {
 
 	r.binding = b
 	r.simulated.Store(true)
+	ageKey := os.Getenv(rehearsal.AgeKeyVariable)
 	if err := replaceVariables(b.Environ(os.Environ())); err != nil {
+		return err
+	}
+	if err := keepPerson(cmd, b, folders[0], ageKey, notice); err != nil {
 		return err
 	}
 	if err := enterRegion(strings.Fields(cmd.CommandPath())[1:]); err != nil {

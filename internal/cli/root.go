@@ -185,7 +185,7 @@ func (a *app) root() *cobra.Command {
 			}
 			a.env = environmentOf(cmd, args)
 			a.choosePrinter(cmd.Annotations[streams] != "", a.env)
-			if err := a.bind(cmd, args); err != nil {
+			if err := a.bind(cmd, args, a.ui.Notice); err != nil {
 				return err
 			}
 			for _, name := range a.repeated {

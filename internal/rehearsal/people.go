@@ -62,7 +62,7 @@ func (s *Stage) replaceKeys(e *estate.Estate) error {
 	for theirs, key := range s.ageKeys {
 		text = strings.ReplaceAll(text, theirs, key.public) // an admin's key can be in secrets.recipients too
 	}
-	return errors.Join(writeFile(file, []byte(text)), writeFile(s.identity, identities))
+	return errors.Join(writeFile(file, []byte(text)), writeFile(s.identity, identities), s.recordStandIns(e))
 }
 
 // ageKeyFor returns the same stand-in for a key in each file of the stage.
