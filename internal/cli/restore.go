@@ -72,17 +72,23 @@ func (r *restorer) run(cmd *cobra.Command, args []string) error {
 	if cmd.Flags().Changed("hold-add-ons") {
 		r.options.HoldAddOns = &r.holdAddOns
 	}
+	config, job := r.jobOf(scope)
+	return r.in(cmd.Context(), args[0], config, func(ctx context.Context, s operation.Env) error {
+		s.User = filledPrompts{s.User, args[0]}
+		return job(ctx, s)
+	})
+}
+
+func (r *restorer) jobOf(scope restoreScope) (session.Config, func(context.Context, operation.Env) error) {
 	switch scope {
 	case ofNamespace:
-		return r.in(cmd.Context(), args[0], changesPoints, r.namespace)
+		return changesPoints, r.namespace
 	case ofClaims:
-		return r.in(cmd.Context(), args[0], changesPoints, r.claims)
+		return changesPoints, r.claims
 	case ofDatabase:
-		return r.in(cmd.Context(), args[0], changesPoints, r.database)
+		return changesPoints, r.database
 	}
-
-	config := session.Config{Need: estate.Restoring, Writes: true, Patience: longWait}
-	return r.in(cmd.Context(), args[0], config, r.cluster)
+	return session.Config{Need: estate.Restoring, Writes: true, Patience: longWait}, r.cluster
 }
 
 func (r *restorer) cluster(ctx context.Context, s operation.Env) error {
