@@ -36,8 +36,7 @@ func stuck(attrs []blueprint.Attribute, c Change, s blueprint.Step, o Observed) 
 		}
 		switch a.Mutable {
 		case blueprint.Fixed:
-			return fmt.Sprintf("its %s is %s, the file says %s, and it cannot change%s", c.Attribute, cmp.Or(c.Have, "none"),
-				cmp.Or(c.Want, "none"), replacing(s, o, c))
+			return cannotChange(c) + replacing(s, o, c)
 		case blueprint.GrowOnly:
 			if sizeOf(s.Spec) < sizeOf(o.Spec) {
 				return fmt.Sprintf("its %s is %s, the file says %s, and it can only grow", c.Attribute, c.Have, c.Want)
@@ -45,6 +44,19 @@ func stuck(attrs []blueprint.Attribute, c Change, s blueprint.Step, o Observed) 
 		}
 	}
 	return ""
+}
+
+// cannotChange describes the change of a fixed attribute.
+func cannotChange(c Change) string {
+	have, want := cmp.Or(c.Have, "none"), cmp.Or(c.Want, "none")
+	switch c.Attribute {
+	case "volumes":
+		return fmt.Sprintf("it has %s, but the file needs %s, and a node cannot gain or lose a disk",
+			strings.ReplaceAll(have, " ", " and "), strings.ReplaceAll(want, " ", " and "))
+	case "public addresses":
+		return fmt.Sprintf("its public addresses are %s, the file says %s, and they cannot change", have, want)
+	}
+	return fmt.Sprintf("its %s is %s, the file says %s, and it cannot change", c.Attribute, have, want)
 }
 
 func sizeOf(spec blueprint.Spec) estate.Size {

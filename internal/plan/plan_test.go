@@ -95,7 +95,12 @@ func TestDecisions(t *testing.T) {
 			s := o.Spec.(blueprint.Server)
 			s.PublicIPs = []string{"foreign:1"}
 			o.Spec = s
-		}, Refuse, "its public addresses is foreign:1", None},
+		}, Refuse, "its public addresses are foreign:1", None},
+		{"a disk was removed from the file", "server/staging-cp-1", func(o *Observed) {
+			s := o.Spec.(blueprint.Server)
+			s.Volumes = []string{"volume/a", "volume/b"}
+			o.Spec = s
+		}, Refuse, "it has volume/a and volume/b, but the file needs volume/staging-cp-1", None},
 		{"the provider's address is right whatever it is", "gateway-ip/staging-gateway", func(o *Observed) {
 			s := o.Spec.(blueprint.GatewayIP)
 			s.Address = netip.MustParseAddr("51.15.0.1")
