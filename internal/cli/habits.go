@@ -21,7 +21,7 @@ var habits = []struct {
 	{[]string{"delete", "down", "remove", "rm", "uninstall", "teardown"},
 		advice.Run(advice.Bastide("destroy", advice.Env), "deletes the whole estate").
 			And(advice.Sayf("to delete a part, take it out of the file and run `%s`", advice.Up()))},
-	{[]string{"ssh", "shell", "exec", "connect", "tunnel", "talosctl"},
+	{[]string{"ssh", "shell", "exec", "connect", "tunnel"},
 		advice.Sayf("Talos has no SSH and no shell; ask a node with a command such as `%s`", advice.Talosctl("dmesg"))},
 	{[]string{"get", "list", "ls", "describe", "show", "logs"},
 		advice.Run(advice.Bastide("status", advice.Env), "shows the estate").

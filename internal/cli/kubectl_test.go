@@ -6,12 +6,16 @@ import (
 	"testing"
 )
 
-func TestKubectlGetsEverythingAfterTheEnvironment(t *testing.T) {
+func TestKubectlGetsEverythingAfterTheEnvironment(t *testing.T) { passesEverything(t, "kubectl") }
+
+func TestTalosctlGetsEverythingAfterTheEnvironment(t *testing.T) { passesEverything(t, "talosctl") }
+
+func passesEverything(t *testing.T, client string) {
 	for _, passed := range []string{
 		"get pods -o json", "-o yaml get pods", "wait --timeout 5s", "--help", "-h", "exec -it web -- sh -c true",
 	} {
 		want := strings.Fields("staging " + passed)
-		cmd, rest, err := Commands().Find(slices.Concat([]string{"--debug", "kubectl", "--no-color"}, want))
+		cmd, rest, err := Commands().Find(slices.Concat([]string{"--debug", client, "--no-color"}, want))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -306,10 +306,19 @@ func (a *app) simEnvCommand() *cobra.Command {
 func (a *app) simStopCommand() *cobra.Command {
 	var dir string
 	cmd := &cobra.Command{
-		Use:     "stop",
+		Use:     "stop [DIR]",
 		Short:   "Stop the simulated region that runs in a folder",
-		Example: "  bastide sim stop --dir .rehearsal/region",
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Long:    "Stop a simulated region. DIR is the folder that you gave to rehearse or to sim serve.",
+		Example: "  bastide sim stop play",
+		Args:    cobra.MaximumNArgs(1),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) > 0 && cmd.Flags().Changed("dir") {
+				return outcome.Refuse("the folder is named twice", "--dir means the same as the argument", "omit --dir")
+			}
+			if len(args) > 0 {
+				dir = args[0]
+			}
+			dir = rehearsal.RegionIn(dir)
 			access, err := sim.ReadAccess(dir)
 			if err != nil || !access.Alive() {
 				a.ui.Notice("no region runs in " + dir)
@@ -326,7 +335,7 @@ func (a *app) simStopCommand() *cobra.Command {
 			return nil
 		},
 	}
-	cmd.Flags().StringVar(&dir, "dir", sim.DefaultDir(), "folder of the simulated region")
+	cmd.Flags().StringVar(&dir, "dir", sim.DefaultDir(), "the same as DIR")
 	return cmd
 }
 

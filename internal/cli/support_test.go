@@ -155,7 +155,7 @@ func TestKeyGivenAsAnArgumentIsNotShown(t *testing.T) {
 var withoutReport = strings.Split("secrets set,secrets remove,secrets list,secrets show,secrets keygen,"+
 	"validate,schema,diff,render estate,render machines,render addons,render tenant,sim env,sim serve,sim stop,iam,cost,door,kubeconfig,"+
 	"history,talosconfig,watch,doctor,output,graph,support,probe,image check,image list,etcd list,secrets fingerprint,export tofu,gitops "+
-	"password,backup list,backup show,kubectl,node list,version,help", ",")
+	"password,backup list,backup show,kubectl,talosctl,node list,version,help", ",")
 
 func TestEveryChangeReportsItsFailure(t *testing.T) {
 	s := &stage{T: t, Stage: &rehearsal.Stage{Dir: t.TempDir()}}

@@ -21,6 +21,14 @@ func DefaultDir(name string) string {
 	return filepath.Join(os.TempDir(), fmt.Sprintf("bastide-rehearsal-%d", os.Getuid()), name)
 }
 
+// RegionIn returns the folder of a rehearsal's region. Any other folder is taken for a region's own.
+func RegionIn(dir string) string {
+	if isRehearsal(dir) {
+		return stageIn(dir).Region
+	}
+	return dir
+}
+
 // Folder is a working folder that no other rehearsal replaces while it is open.
 type Folder struct {
 	Dir  string
@@ -106,7 +114,7 @@ func clearFolder(dir string) error {
 	if a, err := sim.ReadAccess(region); err == nil && a.Alive() {
 		return outcome.Refuse("a rehearsal is still running in "+dir,
 			fmt.Sprintf("its region runs as process %d", a.PID),
-			advice.Sayf("stop it with `%s`", advice.Bastide("sim", "stop", "--dir", region)))
+			advice.Sayf("stop it with `%s`", advice.Bastide("sim", "stop", dir)))
 	}
 	return folder.Remove()
 }

@@ -37,7 +37,7 @@ var harmless = map[string][]string{
 	"they delete only what they have just created": {"backup check", "probe", "verify"},
 	"they act in a simulated region":               {"rehearse", "sim env", "sim serve", "sim stop"},
 	"they change who manages something":            {"gitops handover", "gitops resume", "gitops takeback", "import", "unlock"},
-	"they change only a way in, or a cordon":       {"door", "kubectl", "node cordon", "node uncordon"},
+	"they change only a way in, or a cordon":       {"door", "kubectl", "talosctl", "node cordon", "node uncordon"},
 }
 
 // commandNames lists the commands below one that have no subcommands, without the name of the program.

@@ -53,7 +53,7 @@ var otherCommands = []excuse{
 	{names: "backup.list cost diff doctor etcd.list export.tofu gitops.password graph history image.check image.list output plan " +
 		"render.* schema secrets.fingerprint secrets.list secrets.show support validate version watch help",
 		why: "they only read"},
-	{names: "door kubectl kubeconfig talosconfig", why: "they give access, and change nothing themselves"},
+	{names: "door kubectl talosctl kubeconfig talosconfig", why: "they give access, and change nothing themselves"},
 	{names: "backup.show node.list", why: "they only read"},
 	{names: "init rehearse sim.* secrets.keygen secrets.new secrets.import secrets.restore secrets.set secrets.remove",
 		why: "they write files on this machine, and delete no secrets bundle"},
