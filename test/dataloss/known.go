@@ -32,9 +32,9 @@ var otherSubjects = map[string]string{
 }
 
 // These patterns match whole printed commands that the step "follow" plays. ENV stands for the environment, and kubectl
-// for "bastide door ENV -- kubectl".
+// for "bastide kubectl ENV".
 const (
-	playableRestore = `bastide restore ENV( --namespace [a-z]\S*| --(claim|volume|database|point|snapshot|file|from) \S+|` +
+	playableRestore = `bastide restore ENV( --(namespace|database) [a-z]\S*| --(claim|volume|point|snapshot|file|from) \S+|` +
 		` --(confirm \S+|continue|partial|no-last-snapshot|no-trial|yes))*`
 	playableUpkeep = `bastide (up|upgrade|maintain|etcd snapshot|backup (create|copy|check|delete)) ENV` +
 		`( \d\S+| --(point|from) \S+| --yes)*`
@@ -74,6 +74,7 @@ var unplayableCommands = map[string]string{
 	`bastide up ENV .*--delete-data`:                      "the user keeps the data, and gives up the edit",
 	`bastide up ENV .*--new-cluster`:                      "the user wants the old cluster back",
 	`bastide restore ENV --namespace NAME`:                "TestARescueNamesTheVolumeThatItsSnapshotLacks fills in the claim",
+	`bastide restore ENV --database NAME`:                 "it is a placeholder in the list of smaller restores",
 	`bastide up ENV .*--readmit`:                          "the user does not want a removed age key back",
 	`kubectl patch pv \S+ --type json`:                    "it deletes a kept volume with a JSON patch, which the model lacks",
 	`kubectl delete persistentvolume \S`:                  "it removes the object of a volume that is lost or unwanted",

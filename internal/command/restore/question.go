@@ -52,6 +52,7 @@ func (r *restore) propose(ctx context.Context, v *operation.Survey, title string
 	}
 
 	p.Show = func() {
+		r.offerSmaller()
 		shown := r.shown(v, r.betterMember(m), addOns)
 		r.scope.limitTo(shown.Planned)
 		r.Target.Show(withLosses(shown, changes))
