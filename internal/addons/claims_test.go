@@ -108,7 +108,7 @@ func TestAWaitShowsNamesThatAreValuesToo(t *testing.T) {
 	got := fmt.Sprint(
 		waitFor(t, `"spec":{"nodeName":"prod-eu-web-1"},"status":{"containerStatuses":[{"name":"db-main","state":{"waiting":{"reason":"CrashLoopBackOff"}},
 		"lastState":{"terminated":{"message":"shop2-db-Zr8 and shop2-db-Zr8-q1Lk"}}}]}`, ""))
-	if !strings.Contains(got, "`bastide door ENV -- kubectl --namespace shop-eu logs shop2-db-0 --container db-main --previous`") ||
+	if !strings.Contains(got, "`bastide kubectl ENV --namespace shop-eu logs shop2-db-0 --container db-main --previous`") ||
 		!strings.Contains(got, "on prod-eu-web-1") || strings.Contains(got, "Zr8") {
 		t.Error(got)
 	}

@@ -164,7 +164,7 @@ func hookFails(b *bench) {
 	b.fails = "a-seed"
 	changes, err := b.try(b.t.Context())
 	b.says(fmt.Sprintf("%+v %+v", err, refusalOf(b.t, err)), "pre-install hook Job fail/a-seed failed", "backoff limit",
-		"kubectl logs --namespace fail job/a-seed")
+		"kubectl ENV logs --namespace fail job/a-seed")
 	b.did(changes, "delete|settings")
 	b.fails = ""
 	b.says(b.plan(), "a-seed", "welcome", "!migrate")

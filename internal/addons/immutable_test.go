@@ -18,10 +18,10 @@ func TestAFieldThatCannotChangeHasAWayOn(t *testing.T) {
 		refusal *field.Error
 		advice  string
 	}{
-		{"DaemonSet", field.Invalid(spec, "b", "field is immutable"), "kubectl delete --namespace agent daemonset a --cascade=orphan`"},
+		{"DaemonSet", field.Invalid(spec, "b", "field is immutable"), "kubectl ENV delete --namespace agent daemonset a --cascade=orphan`"},
 		{"StatefulSet", field.Forbidden(spec, "updates to statefulset spec for fields other than 'replicas' are forbidden"),
 			"statefulset a --cascade=orphan`"},
-		{"RoleBinding", field.Invalid(spec, "b", "cannot change roleRef"), "kubectl delete --namespace agent rolebinding a`"},
+		{"RoleBinding", field.Invalid(spec, "b", "cannot change roleRef"), "kubectl ENV delete --namespace agent rolebinding a`"},
 		{"PersistentVolumeClaim", field.Forbidden(spec, "spec is immutable after creation"), "deleting it would delete its data"},
 		{"PriorityClass", field.Forbidden(spec, "may not be changed in an update."), "priorityclass a`"},
 		{"DaemonSet", field.Required(spec, "a name"), "correct the values of agent"},

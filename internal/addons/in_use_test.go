@@ -76,7 +76,7 @@ func aJobThatWorksIsNeitherDeletedNorReplaced(b *bench) {
 	}
 	changes, _ := b.try(ctx)
 	b.did(changes, "delete")
-	b.says(waits, "has not ended", "kubectl delete --namespace working job import")
+	b.says(waits, "has not ended", "kubectl ENV delete --namespace working job import")
 
 	b.said = func(string) {}
 	b.chart("app", "working", configMap("other", "1"))

@@ -48,7 +48,7 @@ func TestWaitsShowTheReasonOfKubernetes(t *testing.T) {
 	}{
 		"Pod Security": {"", "FailedCreate", `Error creating: pods "exporter-x" is forbidden: violates PodSecurity "baseline:latest": host namespaces`,
 			[]string{"violates PodSecurity",
-				"`bastide door ENV -- kubectl label namespace monitoring pod-security.kubernetes.io/enforce=privileged --overwrite`",
+				"`bastide kubectl ENV label namespace monitoring pod-security.kubernetes.io/enforce=privileged --overwrite`",
 				"`podSecurity: privileged` for metrics"}},
 		"a volume": {`{"metadata":{"name":"exporter-x","namespace":"monitoring"},"status":{"phase":"Pending"}}`, "FailedMount", `secret "tls" not found`,
 			[]string{`pod exporter-x: FailedMount: secret "tls" not found`}},

@@ -72,12 +72,12 @@ func unboundClaimChanges(b *bench) {
 
 	b.applyAs("restore", "", "{apiVersion: v1, kind: PersistentVolume, metadata: {name: promised}, spec: {accessModes: [ReadWriteOnce], "+
 		"capacity: {storage: 2Gi}, hostPath: {path: /a}, claimRef: {namespace: unbound, name: data}}}")
-	b.says(change("", ""), "would delete its data", "!kubectl delete")
+	b.says(change("", ""), "would delete its data", "!kubectl ENV delete")
 
 	b.edit("controller", "/api/v1/persistentvolumes/promised", `{"metadata":{"finalizers":null}}`)
 	succeed(b.t, b.api.Delete(b.t.Context(), "/api/v1/persistentvolumes/promised"))
 	b.edit("controller", uri, `{"spec":{"volumeName":"lost"}}`)
-	b.says(b.plan(), "would delete its data", "!kubectl delete")
+	b.says(b.plan(), "would delete its data", "!kubectl ENV delete")
 }
 
 func unboundTemplateChanges(b *bench) {

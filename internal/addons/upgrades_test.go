@@ -61,7 +61,7 @@ func portOfTwoManagers(b *bench) {
 	b.up()
 	b.applyAs("terraform", "ports", service)
 	b.chart("web", "ports", strings.Replace(service, "80", "8080", 1))
-	b.says(b.plan(), "Duplicate value", "kubectl edit --namespace ports service web", "!correct the values")
+	b.says(b.plan(), "Duplicate value", "kubectl ENV edit --namespace ports service web", "!correct the values")
 	b.edit("kubectl-edit", "/api/v1/namespaces/ports/services/web", `{"spec":{"ports":[{"name":"http","port":8080}]}}`)
 	b.up()
 
@@ -112,7 +112,7 @@ func (b *bench) follow(advice string) {
 	proxy.Transport = b.transport
 	door := httptest.NewServer(proxy)
 	defer door.Close()
-	for _, found := range regexp.MustCompile("-- kubectl ([^`]*)`").FindAllStringSubmatch(advice, -1) {
+	for _, found := range regexp.MustCompile("bastide kubectl ENV ([^`]*)`").FindAllStringSubmatch(advice, -1) {
 		cmd := exec.Command("sh", "-c", `"$0" --server "$1" `+found[1], program.Need(b.t, "kubectl"), door.URL)
 		cmd.Env = []string{"HOME=" + b.t.TempDir()}
 		if said, err := cmd.CombinedOutput(); err != nil {

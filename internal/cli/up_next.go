@@ -49,7 +49,7 @@ const mostHostsToTry = 3
 func (n *arrivals) closing(now time.Time) string {
 	var steps []string
 	if n.cluster {
-		steps = append(steps, "run `"+advice.Bastide("kubectl", advice.Env, "get", "nodes").String()+"`")
+		steps = append(steps, "run `"+advice.Kubectl("get", "nodes").String()+"`")
 	}
 	if len(n.hosts) > 0 {
 		steps = append(steps, "open "+strings.Join(n.hosts[:min(len(n.hosts), mostHostsToTry)], " or "))

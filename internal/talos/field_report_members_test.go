@@ -8,7 +8,7 @@ import (
 	"bastide/internal/outcome"
 )
 
-const rejoin = "talosctl -n 172.16.0.6 reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL"
+const rejoin = "talosctl ENV -n 172.16.0.6 reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL"
 
 // expel removes a node's member from etcd while it runs. Its data stays, and etcd refuses it.
 func (s *scene) expel(name string) *scene {

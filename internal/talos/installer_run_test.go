@@ -83,7 +83,7 @@ func TestUpPreparesAnUpgradeByHand(t *testing.T) {
 
 	s.estate.Talos.Version = "v1.14.1"
 	remedy := s.rerun().refused()[0].Remedy.Text
-	for _, want := range []string{"write v1.12.7 back into the file, run `bastide up ", "-- talosctl upgrade -n 172.16.", ":v1.13.",
+	for _, want := range []string{"write v1.12.7 back into the file, run `bastide up ", "talosctl ENV upgrade -n 172.16.", ":v1.13.",
 		"only then write v1.13.", "--to v1.14.1` comes last"} {
 		if !strings.Contains(remedy, want) {
 			t.Errorf("%q lacks %q", remedy, want)

@@ -34,10 +34,10 @@ func TestLabelsAndTaintsOfAWorker(t *testing.T) {
 		{name: "another value by hand", labels: `"tier":"web"`, taints: `{"key":"dedicated","effect":"NoSchedule"},{"key":"slow","effect":"NoExecute"}`,
 			foreign: "staging-system-1 has the label tier=web, which bastide did not set; the file says label tier=db. To use the value in the file, " +
 				"run this command, then `bastide up ENV`: " +
-				"bastide door ENV -- kubectl label node staging-system-1 tier-\n" +
+				"bastide kubectl ENV label node staging-system-1 tier-\n" +
 				"staging-system-1 has the taint dedicated:NoSchedule, which bastide did not set; the file says taint dedicated=db:NoSchedule. " +
 				"To use the value in the file, run this command, then `bastide up ENV`: " +
-				"bastide door ENV -- kubectl taint node staging-system-1 dedicated-"},
+				"bastide kubectl ENV taint node staging-system-1 dedicated-"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newScene(t)

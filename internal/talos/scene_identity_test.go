@@ -53,7 +53,7 @@ func TestADeadMemberOfTheSameNameCounts(t *testing.T) {
 	for _, first := range []bool{true, false} {
 		t.Run(fmt.Sprintf("listed first: %v", first), func(t *testing.T) {
 			s := newScene(t).up().leaves(first, &machine.EtcdMember{Id: 0xdead, Hostname: "staging-cp-2", PeerUrls: []string{"https://172.16.0.99:2380"}})
-			command := "talosctl -n 172.16.0.4 etcd remove-member dead"
+			command := "talosctl ENV -n 172.16.0.4 etcd remove-member dead"
 			if fine, strays := s.looksFine(); !fine || len(strays) != 1 || strays[0].CloudID != "dead" || !strings.Contains(strays[0].Why, command) {
 				t.Errorf("as the file asks: %v, strays: %+v", fine, strays)
 			}

@@ -67,7 +67,7 @@ func TestStrandedLearner(t *testing.T) {
 	}
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.booted = n.joined.Add(time.Minute) })
 	s.refuses(s.apply("etcd-members/staging"), outcome.Failed, "staging-cp-2 does not become a voter of etcd by itself", "a learner that Talos does not promote any more",
-		"talosctl -n 172.16.0.5 reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL")
+		"talosctl ENV -n 172.16.0.5 reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL")
 	s.transcript(
 		"staging-cp-1 ApplyConfiguration NO_REBOOT in maintenance",
 		"staging-cp-2 ApplyConfiguration NO_REBOOT in maintenance",
@@ -92,7 +92,7 @@ func TestUnstartedMember(t *testing.T) {
 	}
 	add("172.16.0.5")
 	s.refuses(s.apply("etcd-members/staging"), outcome.Failed, "staging-cp-2 does not get into etcd", "was added but never started",
-		"talosctl -n 172.16.0.4 etcd remove-member bfac3b7805c765bb")
+		"talosctl ENV -n 172.16.0.4 etcd remove-member bfac3b7805c765bb")
 
 	add("172.16.0.99") // nobody knows whose it is: it may be starting
 	limits := quick

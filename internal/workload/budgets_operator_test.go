@@ -47,7 +47,7 @@ func (k *fakeKube) shutBudget(owner []metav1.OwnerReference, key, value string) 
 func TestBudgetsThatAnOperatorOpens(t *testing.T) {
 	cnpg := ownedBy("postgresql.cnpg.io/v1", "Cluster")
 	set := ownedBy("apps/v1", "StatefulSet")
-	const deletion, setting = "kubectl delete poddisruptionbudget", "switch the budget off in the settings of the Cluster db"
+	const deletion, setting = "kubectl ENV delete poddisruptionbudget", "switch the budget off in the settings of the Cluster db"
 	for name, c := range map[string]struct {
 		pods       []core.Pod
 		owner      []metav1.OwnerReference

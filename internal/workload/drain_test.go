@@ -113,7 +113,7 @@ func TestDrain(t *testing.T) {
 		"one that a person cordoned before": {api: api{ready: true, cordoned: "kubectl", pods: map[string]string{"b": aPod("b", "ReplicaSet")}, refusals: map[string]int{"b": -1}},
 			says: []string{"still takes no new pods", "`bastide node uncordon ENV web-1`"}, cordoned: "kubectl"},
 		"a pod without a controller": {api: api{ready: true, pods: map[string]string{"a": `{"metadata":{"name":"a","namespace":"default"}}`}},
-			says: []string{"no controller would start default/a", "kubectl delete pod -n default a", "web-1 takes pods again"}},
+			says: []string{"no controller would start default/a", "kubectl ENV delete pod -n default a", "web-1 takes pods again"}},
 		"a volume that is detached": {api: api{ready: true, attached: 4, pods: map[string]string{"a": aPod("a", "ReplicaSet")}}, evicted: "a", cordoned: "bastide"},
 		"a kubelet that is silent":  {api: api{pods: map[string]string{"a": aPod("a", "ReplicaSet")}}, evicted: "a", cordoned: "bastide"},
 	} {

@@ -42,7 +42,7 @@ func TestWhatHoldsTheNextNode(t *testing.T) {
 		holds         []string // nil if the next node may go
 	}{
 		"a pod that crashes": {holds: []string{"web-2 is not drained", "StatefulSet shop/db has 1 of 2 pods ready", "CrashLoopBackOff",
-			"run `bastide upgrade envs/staging` again", "bastide door ENV -- kubectl delete configmap -n kube-system bastide-moved"}},
+			"run `bastide upgrade envs/staging` again", "bastide kubectl ENV delete configmap -n kube-system bastide-moved"}},
 		"a pod without room": {after: func(k *fakeKube) { k.pods[1] = unplaced(k.pods[1]) }, holds: []string{"Insufficient cpu"}},
 		"a pod that is not created": {after: func(k *fakeKube) {
 			k.pods = k.pods[:1]

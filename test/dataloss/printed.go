@@ -28,8 +28,12 @@ type printedCommand string
 
 // general returns the form that the patterns in known.go match.
 func (c printedCommand) general() string {
-	return strings.TrimPrefix(environment.ReplaceAllString(string(c), "$1 ENV$2"), "bastide door ENV -- ")
+	return withoutDoor.Replace(environment.ReplaceAllString(string(c), "$1 ENV$2"))
 }
+
+// withoutDoor leaves only the program that a command runs behind the door.
+var withoutDoor = strings.NewReplacer(
+	"bastide door ENV -- ", "", "bastide kubectl ENV ", "kubectl ", "bastide talosctl ENV ", "talosctl ")
 
 func (c printedCommand) is(pattern string) bool { return matches(pattern, c.general()) }
 

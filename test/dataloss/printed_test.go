@@ -24,7 +24,7 @@ func TestCommandsAreFoundInEveryPartOfAnOutput(t *testing.T) {
 
 func TestUnknownCommandsBreakARule(t *testing.T) {
 	for _, command := range []string{"bastide revive /env", "bastide restore /env --newest",
-		"bastide door /env -- kubectl drain a", "scw lb ip delete 1"} {
+		"bastide kubectl /env drain a", "scw lb ip delete 1"} {
 		if _, err := readCommands("run `" + command + "`"); err == nil || !strings.Contains(err.Error(), string(ledger.OutputRule)) {
 			t.Errorf("%s: %v", command, err)
 		}

@@ -161,14 +161,14 @@ func (a archiving) overwritesArchive() {
 func (a archiving) followStatus(verb string) {
 	a.t.Helper()
 	said := a.bastide(1, "status", a.Stage.Env)
-	found := regexp.MustCompile("`bastide (door \\S+ -- kubectl " + verb + " [^`]+)`").FindStringSubmatch(said)
+	found := regexp.MustCompile("`bastide (kubectl \\S+ " + verb + " [^`]+)`").FindStringSubmatch(said)
 	if found == nil {
 		a.t.Fatalf("status does not advise kubectl %s:\n%s", verb, said)
 	}
 
 	words, err := shell.Fields(found[1], nil)
 	succeeds(a.t, err)
-	a.kubectl(words[slices.Index(words, "kubectl")+1:]...)
+	a.kubectl(words[slices.Index(words, verb):]...)
 }
 
 func (a archiving) takeBaseBackup() {

@@ -71,7 +71,7 @@ func (o operated) recoverEmptyStandby() {
 	o.bastide(0, "backup", "create", o.Stage.Env)
 	o.inFolder(o.standby(), "busybox rm global/pg_control")
 
-	command := regexp.MustCompile("clone it again, run `[^`]*kubectl ([^`]+)`").FindStringSubmatch(o.deleteAndRestore())
+	command := regexp.MustCompile("clone it again, run `bastide kubectl \\S+ ([^`]+)`").FindStringSubmatch(o.deleteAndRestore())
 	if command == nil {
 		o.t.Fatal("the restore does not say how to replace the standby")
 	}

@@ -11,7 +11,7 @@ func TestWhyPodsDoNotRun(t *testing.T) {
 	pod := func(s core.PodStatus) core.Pod {
 		return core.Pod{ObjectMeta: metav1.ObjectMeta{Name: "web-1", Namespace: "shop"}, Spec: core.PodSpec{NodeName: "staging-system-1"}, Status: s}
 	}
-	const log = "; its log: `bastide door ENV -- kubectl --namespace shop logs web-1 --container app --previous`"
+	const log = "; its log: `bastide kubectl ENV --namespace shop logs web-1 --container app --previous`"
 	waits := func(reason, last string) []core.ContainerStatus {
 		c := core.ContainerStatus{Name: "app", State: core.ContainerState{Waiting: &core.ContainerStateWaiting{Reason: reason}}}
 		if reason == "CrashLoopBackOff" {

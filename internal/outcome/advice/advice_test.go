@@ -5,7 +5,7 @@ import "testing"
 func TestCommandsCanBePasted(t *testing.T) {
 	for want, command := range map[string]Command{
 		"bastide up 'my env' --ttl 4h":                   Up("--ttl", "4h"),
-		"bastide door 'my env' -- kubectl get pod 'a b'": Kubectl("get", "pod", "a b"),
+		"bastide kubectl 'my env' get pod 'a b'": Kubectl("get", "pod", "a b"),
 		"bastide secrets set 'my env' ENV":               Bastide("secrets", "set", Env, "ENV"),
 		"bastide iam 'my env' storage | sh":              Bastide("iam", Env, "storage", Pipe, "sh"),
 		"scw instance server reboot a; echo ';' '|'":     Sequence(Command{"scw", "instance", "server", "reboot", "a"}, Command{"echo", ";", "|"}),

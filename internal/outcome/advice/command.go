@@ -29,10 +29,10 @@ func Bastide(args ...string) Command { return append(Command{"bastide"}, args...
 func Up(flags ...string) Command { return Bastide("up", Env).With(flags...) }
 
 // Kubectl is a command of kubectl for the estate's cluster, which only the door reaches.
-func Kubectl(args ...string) Command { return Bastide("door", Env, "--", "kubectl").With(args...) }
+func Kubectl(args ...string) Command { return Bastide("kubectl", Env).With(args...) }
 
 // Talosctl is a command of talosctl for the estate's nodes, which only the door reaches.
-func Talosctl(args ...string) Command { return Bastide("door", Env, "--", "talosctl").With(args...) }
+func Talosctl(args ...string) Command { return Bastide("talosctl", Env).With(args...) }
 
 // Sequence is one line that runs several commands in turn.
 func Sequence(commands ...Command) Command {

@@ -22,7 +22,7 @@ Talos and Kubernetes are not exported. These commands print what you need of the
 run them where you ran the export. Their output is secret, so keep it out of git:
 
     # the configuration that a node runs; tofu output nodes shows the addresses
-    bastide door %[1]s -- talosctl -n ADDRESS get machineconfig v1alpha1 -o jsonpath='{.spec}'
+    bastide talosctl %[1]s -n ADDRESS get machineconfig v1alpha1 -o jsonpath='{.spec}'
     # the cluster's secrets, for talosctl gen config --with-secrets
     KEY=%[1]s/age.key; age -d -i "${BASTIDE_AGE_IDENTITY:-$KEY}" %[1]s/secrets.age
     # the objects of the add-ons
