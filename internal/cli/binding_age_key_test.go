@@ -19,7 +19,8 @@ func TestARehearsalNeverReplacesAnAgeKeySilently(t *testing.T) {
 	for _, name := range []string{"admin", "ada", "bob", "stranger"} {
 		id, err := age.GenerateX25519Identity()
 		check(t, err)
-		keys[name], public[name] = filepath.Join(t.TempDir(), name), id.Recipient().String()
+		keys[name] = filepath.Join(t.TempDir(), name)
+		public[name] = id.Recipient().String()
 		check(t, os.WriteFile(keys[name], []byte(id.String()+"\n"), 0o600))
 	}
 	add := func(env, lines string) {

@@ -26,7 +26,8 @@ func (l *promptLog) ConfirmLoss(ctx context.Context, loss, _ string) error {
 
 func TestAPromptNamesTheEnvironmentInItsCommands(t *testing.T) {
 	var log promptLog
-	user, prompt := filledPrompts{&log, "my env"}, advice.Sayf("then run `%s`", advice.Up()).Text
+	user := filledPrompts{&log, "my env"}
+	prompt := advice.Sayf("then run `%s`", advice.Up()).Text
 	if err := errors.Join(user.Confirm(t.Context(), prompt), user.ConfirmLoss(t.Context(), prompt, "a")); err != nil {
 		t.Fatal(err)
 	}

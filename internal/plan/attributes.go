@@ -48,7 +48,8 @@ func stuck(attrs []blueprint.Attribute, c Change, s blueprint.Step, o Observed) 
 
 // cannotChange describes the change of a fixed attribute.
 func cannotChange(c Change) string {
-	have, want := cmp.Or(c.Have, "none"), cmp.Or(c.Want, "none")
+	have := cmp.Or(c.Have, "none")
+	want := cmp.Or(c.Want, "none")
 	switch c.Attribute {
 	case "volumes":
 		return fmt.Sprintf("it has %s, but the file needs %s, and a node cannot gain or lose a disk",

@@ -51,7 +51,8 @@ func (s *Stage) recordStandIns(e *estate.Estate) error {
 // IdentityFor returns the age identity with which the owner of another one is the same person in the rehearsal. That
 // is their throwaway key, or their own if they were added to the copy. text is the content of the given identity.
 func (b *Binding) IdentityFor(env, given string, text []byte) (identity string, known bool) {
-	public, recorded := publicKeys(text), readStandIns(b.Dir)
+	public := publicKeys(text)
+	recorded := readStandIns(b.Dir)
 	for _, key := range public {
 		if file, replaced := recorded[key]; replaced {
 			return filepath.Join(b.Dir, file), true

@@ -87,7 +87,8 @@ func (p *Page) Section(anchor string, width int) (_ string, found bool) {
 		return "", false
 	}
 
-	own, end := p.headings[i], len(p.blocks)
+	own := p.headings[i]
+	end := len(p.blocks)
 	for _, next := range p.headings[i+1:] {
 		if next.level <= own.level {
 			end = next.block
