@@ -119,7 +119,7 @@ func TestHistoryOfOldKilledAndForeignJournals(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	const release = "../../test/compat/testdata/format1/" // commit 56530c70 wrote it, for another key
+	const release = "../../test/compat/testdata/format1/" // it was written for another key
 	s.putJournal("20261225T203312Z-0000000000000001", s.file(release+"bucket/journal.jsonl.age"))
 	s.putJournal("20261225T203313Z-0000000000000002", []byte("not age"))
 	j := bucket.Journal(t.Context(), held, store.Entry{Person: "eve\x1b[31m\x1b]0;title\a\nffff  done"})

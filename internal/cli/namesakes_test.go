@@ -20,7 +20,7 @@ const (
 	secondSSHKey  = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIU4iuVzrmvsScxT00jocBpiiEcqjE+8doGxCaJd4rbJ"
 )
 
-// asReleased gives a record the comment that 5f6e5cd4 wrote.
+// asReleased gives a record the comment of format 4.
 func asReleased(r *dnsRecord) { r.Comment = "bastide:estate=small" }
 
 func (s site) wantUntouched(after string) {

@@ -91,7 +91,7 @@ func TestABucketThatLeftTheFileIsEmptiedAndDeleted(t *testing.T) {
 	}
 }
 
-// Field report 47: destroy keeps a versioned bucket and says so. With --delete-data buckets it
+// destroy keeps a versioned bucket and says so. With --delete-data buckets it
 // deletes old versions, delete markers and unfinished uploads, then the bucket.
 func TestFieldReport47ApplicationBuckets(t *testing.T) {
 	t.Parallel()

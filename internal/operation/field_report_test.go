@@ -120,7 +120,7 @@ func (p *place) server(name string) {
 	}
 }
 
-// Field report 08: if servers exist and the secrets bundle does not, every command refuses and none
+// If servers exist and the secrets bundle does not, every command refuses and none
 // creates another bundle.
 func TestFieldReport08ServersWithoutABundle(t *testing.T) {
 	t.Parallel()
@@ -169,7 +169,7 @@ func TestFieldReport08ServersOfAnotherEstate(t *testing.T) {
 	}
 }
 
-// Field report 09: the shell's credentials point to another cluster. A session ignores them and
+// The shell's credentials point to another cluster. A session ignores them and
 // uses the environment's own bundle.
 func TestFieldReport09CredentialsInTheShellAreNotRead(t *testing.T) {
 	p := newPlace(t)

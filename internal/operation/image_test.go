@@ -130,9 +130,8 @@ func TestFactoryIsAskedBeforeAnyWrite(t *testing.T) {
 	}
 }
 
-// Field report 42: bastide waited for a failed import until the time was up, or used its snapshot.
-// Now it fails at once and names the snapshot. The next run deletes that snapshot and imports
-// again, without another upload.
+// After a failed import, bastide fails at once and names the snapshot. The next run deletes that snapshot
+// and imports again, without another upload.
 func TestFieldReport42AFailedImportIsReplaced(t *testing.T) {
 	t.Parallel()
 	g := newGallery(t)
@@ -158,7 +157,7 @@ func TestFieldReport42AFailedImportIsReplaced(t *testing.T) {
 	same(t, "snapshots", g.snapshots(), gvisorSnapshot+" available")
 }
 
-// Field report 43: the build of one environment deleted the image of another one's nodes. Now a new
+// The build of one environment must not delete the image of another one's nodes. A new
 // version does not replace the old one, and prune deletes only the estate's own unused images.
 func TestFieldReport43AnEstatePrunesItsOwnImagesOnly(t *testing.T) {
 	t.Parallel()

@@ -18,7 +18,7 @@ import (
 )
 
 // placeWord begins the word of a record's comment that has the estate's project and region. A zone serves all projects
-// and regions, so the name alone does not tell two estates apart. Records of 5f6e5cd4 and earlier lack the word.
+// and regions, so the name alone does not tell two estates apart. Records of format 4 and earlier lack the word.
 const placeWord = "bastide:place="
 
 func placeOf(e *estate.Estate) string { return e.Scaleway.Project + "/" + e.Scaleway.Region }

@@ -52,7 +52,7 @@ func (i Intent) after(age time.Duration) Intent {
 // errOlderRestore counts as damage, so a restore of a named etcd snapshot can still replace the entry.
 var errOlderRestore = fmt.Errorf("an older bastide began the restore: %w", errDamaged)
 
-// checkRelease fails for an entry of release 5f6e5cd4 or earlier, which does not say how far its restore has come.
+// checkRelease fails for an entry of format 4 or earlier, which does not say how far its restore has come.
 func (i Intent) checkRelease() error {
 	if i.String() != "" && i.Token == "" && i.Stage == "" {
 		return errOlderRestore

@@ -40,7 +40,7 @@ type pointHistory struct {
 	store    *Store
 	named    Point              // only its ID and time
 	versions []minio.ObjectInfo // of its record, the oldest first
-	proofs   []string           // of its record; release 5f6e5cd4 wrote none
+	proofs   []string           // of its record; format 4 has none
 	deleted  bool               // a delete marker hides its record
 	deleting bool
 }

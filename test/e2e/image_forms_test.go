@@ -19,7 +19,7 @@ import (
 	"bastide/internal/rehearsal"
 )
 
-// Field report 58: decoders refuse a zstd stream with a large window by default. bastide
+// Decoders refuse a zstd stream with a large window by default. bastide
 // accepts 128 MiB, in one or several frames. It refuses damaged and cut streams and data
 // after the end before it imports anything.
 func TestFieldReport58FormsOfZstd(t *testing.T) {

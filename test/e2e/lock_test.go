@@ -93,7 +93,7 @@ func unlockStopsARun(t *testing.T, p *rehearsal.Play) {
 	}
 }
 
-// Field report 60: after a kill -9, the next run on the same machine starts at once, and
+// After a kill -9, the next run on the same machine starts at once, and
 // names the lock that it took over.
 func nextRunTakesTheLockOver(t *testing.T, p *rehearsal.Play, e *estate.Estate) {
 	var id string

@@ -22,7 +22,7 @@ func infix(taken time.Time) string { return "-point-" + taken.Format("20060102-1
 func claimInName(namespace, claim string) string { return fmt.Sprintf("%.30s-%.40s", namespace, claim) }
 
 // witness compares records with what the cluster's backup key cannot write. The store has found the overwritten ones.
-// This finds those that were invented, and that look like records of release 5f6e5cd4, which have no proof.
+// This finds those that were invented, and that look like records of format 4, which have no proof.
 type witness struct {
 	parts      []scaleway.Item
 	lostZones  []string

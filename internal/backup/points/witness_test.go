@@ -57,7 +57,7 @@ func (w *world) erase(prefix, until string) {
 	}
 }
 
-// takeUnsealed leaves the versions that release 5f6e5cd4 wrote.
+// takeUnsealed leaves the versions of format 4.
 func (w *world) takeUnsealed() Point {
 	p := w.take()
 	w.erase(recordKey(p.ID), "")

@@ -69,7 +69,7 @@ func TestBackupChecksGiveNoVerdictWithoutAProof(t *testing.T) {
 		t.Errorf("%+v", record)
 	}
 	w.faults("{}")
-	p.Databases[0].Catalog = "" // as release 5f6e5cd4 wrote it
+	p.Databases[0].Catalog = "" // as in format 4
 	must(t, w.bucket().KeepPoint(t.Context(), p.Point))
 	record := w.checkEnds(check.Points, outcome.Unknown, "does not list its tables")
 	if record.Last.Point != p.ID || record.Passed.Point != "" || record.Failed.Point != "" {

@@ -208,7 +208,7 @@ func TestOnlyARecordedScratchDatabaseIsDeleted(t *testing.T) {
 	}
 }
 
-// Release 5f6e5cd4 stored no catalog.
+// Format 4 has no catalog.
 func TestADumpWithoutACatalogIsRestored(t *testing.T) {
 	w := newDatabaseWorld(t)
 	source := w.point()

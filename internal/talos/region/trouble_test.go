@@ -32,7 +32,7 @@ func TestAKubernetesVersionThatNobodyPublished(t *testing.T) {
 	w.up()
 }
 
-// Field report 17: EPHEMERAL stays small; up must not call that done.
+// If EPHEMERAL stays small, up must not call that done.
 func TestFieldReport17SmallEphemeral(t *testing.T) {
 	w := newWorld(t, func(e *estate.Estate) { e.ControlPlane.Count, e.Pools = 1, nil })
 	err := w.farm.Event(context.Background(),
