@@ -32,7 +32,7 @@ const (
 
 // engineUpgrade gives the database a newer engine. Scaleway upgrades a copy, which lacks all later writes. So:
 //
-//  1. the endpoint moves to a new holder, which stops every client;
+//  1. the endpoint moves to a new holder, and the instance restarts, which stops every client;
 //  2. Scaleway makes the copy, and bastide configures and checks it;
 //  3. the endpoint moves to the copy. This call is the commit; before it, a failure moves the endpoint back;
 //  4. the instance with the endpoint is tagged, and the holder is deleted.

@@ -34,6 +34,9 @@ func (u upgradedCopy) prepare(ctx context.Context) (*rdb.Instance, error) {
 		return nil, err
 	}
 	u.old = old
+	if err := u.endConnections(ctx); err != nil {
+		return nil, err
+	}
 
 	i, fresh, err := api.EnsureNew(ctx, u.Caller, resources.ForPostgres, u.find, u.request)
 	if err != nil {
@@ -51,6 +54,34 @@ func (u upgradedCopy) prepare(ctx context.Context) (*rdb.Instance, error) {
 		return nil, err
 	}
 	return i, u.check(ctx, i)
+}
+
+// endConnections restarts the old instance before it is copied. Scaleway does not say that a connection ends when its
+// endpoint moves, and the copy would lack what such a connection writes.
+func (u upgradedCopy) endConnections(ctx context.Context) error {
+	if _, copied, err := u.find(ctx); copied || err != nil {
+		return err
+	}
+	accepted := false
+	_, err := u.alter(ctx, nameOfInstance(u.old), u.old.ID, alteration{to: "restart",
+		made: func(i *rdb.Instance) bool {
+			accepted = accepted || i.Status == rdb.InstanceStatusRestarting // the answer may have been lost
+			return accepted
+		},
+		ask: func(ctx context.Context, i *rdb.Instance) error {
+			request := &rdb.RestartInstanceRequest{Region: u.Region, InstanceID: i.ID}
+			err := errOf(u.databases.RestartInstance(request, scw.WithContext(ctx)))
+			accepted = err == nil
+			return err
+		}})
+	if err != nil {
+		return err
+	}
+	if err := api.Sleep(ctx, u.Pace.Settle); err != nil { // until the restart shows
+		return err
+	}
+	_, err = u.resources().PostgresReady(ctx, nameOfInstance(u.old), u.old.ID)
+	return err
 }
 
 // configure makes the file's changes while there is still a way back, because the new engine may lack a setting. Also,

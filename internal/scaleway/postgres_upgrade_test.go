@@ -3,6 +3,7 @@ package scaleway_test
 import (
 	"errors"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
@@ -10,6 +11,8 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/plan"
+	"bastide/internal/plan/blueprint"
+	"bastide/internal/plan/price"
 	"bastide/internal/scaleway"
 )
 
@@ -38,6 +41,19 @@ func TestAnUpgradeKeepsEveryRowTheAddressAndThePassword(t *testing.T) {
 	if host := w.application("app").Host; host != w.host || w.rows.acknowledged == 0 || w.rows.refused == 0 {
 		t.Errorf("the address is %s, was %s; %d rows were written, %d refused", host, w.host, w.rows.acknowledged,
 			w.rows.refused)
+	}
+}
+
+func TestThePriceOfAnUpgradeIncludesTheFormerInstance(t *testing.T) {
+	t.Parallel()
+	w := newUpgradeWorld(t, "{}")
+	_, live := w.upgradePlan()
+	g := must(blueprint.Build(w.estate, nil, []string{sshKey}))(w)
+	g.Steps = slices.DeleteFunc(g.Steps, func(s blueprint.Step) bool { return s.ID != databaseStep })
+
+	want := price.Monthly(live.Steps[databaseStep].Spec)
+	if got := price.Make(g, &live, price.Table()).Delta.Month; got != want || want == 0 {
+		t.Errorf("it costs %s euros more, want %s", got.Euros(2), want.Euros(2))
 	}
 }
 

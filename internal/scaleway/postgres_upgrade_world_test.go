@@ -28,6 +28,7 @@ type numberedRows struct {
 	mu           sync.Mutex
 	instances    map[string]hardware.Database
 	tables       map[string][]int
+	connected    string // the instance to which the client has a connection
 	acknowledged int
 	refused      int
 	copied       chan struct{} // closed when the first copy has got its rows
@@ -56,19 +57,32 @@ func (r *numberedRows) Remove(id string) {
 func (*numberedRows) Sizes(string) map[string]int64                { return nil }
 func (*numberedRows) CustomGrants(string) []hardware.DatabaseGrant { return nil }
 
-// insert writes to any instance that has the database and a private endpoint, so it also finds a new address at once.
+// insert connects to any instance that has the database and a private endpoint, so it also finds a new address at once.
+// Scaleway does not say that a connection ends when its endpoint moves, so only a restart ends it here.
 func (r *numberedRows) insert() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	private := func(e hardware.DatabaseEndpoint) bool { return e.NetworkID != "" }
 	for id, d := range r.instances {
-		if slices.Contains(d.Databases, "app") && slices.ContainsFunc(d.Endpoints, private) {
-			r.acknowledged++
-			r.tables[id] = append(r.tables[id], r.acknowledged)
-			return
+		if r.connected == "" && slices.Contains(d.Databases, "app") && slices.ContainsFunc(d.Endpoints, private) {
+			r.connected = id
 		}
 	}
-	r.refused++
+	if r.connected == "" {
+		r.refused++
+		return
+	}
+	r.acknowledged++
+	r.tables[r.connected] = append(r.tables[r.connected], r.acknowledged)
+}
+
+// disconnect ends the connection if a request has restarted its instance.
+func (r *numberedRows) disconnect(path string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if strings.HasSuffix(path, r.connected+"/restart") {
+		r.connected = ""
+	}
 }
 
 // client inserts a row before and after each call to Scaleway.
@@ -76,7 +90,11 @@ func (r *numberedRows) client(next http.RoundTripper) http.RoundTripper {
 	return transport(func(req *http.Request) (*http.Response, error) {
 		r.insert()
 		defer r.insert()
-		return next.RoundTrip(req)
+		res, err := next.RoundTrip(req)
+		if err == nil && res.StatusCode == http.StatusOK {
+			r.disconnect(req.URL.Path)
+		}
+		return res, err
 	})
 }
 

@@ -81,6 +81,7 @@ func Make(g *blueprint.Graph, live *plan.Live, book Book) Bill {
 	b.points(g, live, book)
 	if live != nil {
 		b.removed(*live, book)
+		b.formerDatabase(g, *live, book)
 		for _, s := range live.Strays {
 			b.stray(s, "not in the file, left alone", book)
 		}
@@ -201,6 +202,19 @@ func (b *Bill) removed(live plan.Live, book Book) {
 		for _, p := range n.Parts {
 			parts, _ := Parts(p.Spec)
 			b.step(blueprint.Step{ID: id, Kind: p.Kind, Name: p.Name, Node: n.Node}, nil, sight{parts: parts, looked: true}, book)
+		}
+	}
+}
+
+// formerDatabase adds the instance that an upgrade of the engine leaves behind.
+func (b *Bill) formerDatabase(g *blueprint.Graph, live plan.Live, book Book) {
+	for _, s := range g.Steps {
+		want, _ := s.Spec.(blueprint.Postgres)
+		seen := live.Steps[s.ID]
+		if have, exists := seen.Spec.(blueprint.Postgres); exists && seen.Broken == "" && have.Engine != want.Engine {
+			parts, _ := book.parts(have)
+			former := blueprint.Step{ID: s.ID, Kind: s.Kind, Name: s.Name + " (former instance)"}
+			b.step(former, parts, sight{looked: true}, book)
 		}
 	}
 }
