@@ -97,7 +97,7 @@ you add --keep.`,
 	flags.StringVar(&f.Dir, "dir", "", "working folder (default: one for each estate in the temporary folder)")
 	flags.StringVar(&f.Fault, "fault", "", "disaster to rehearse")
 	completes(cmd, "fault", append(rehearsal.DisasterNames(), twin.LoseNode)...)
-	flags.StringVar(&f.Faults, "faults", "", "file with a fault script (see docs/develop/simulator.md)")
+	flags.StringVar(&f.Faults, "faults", "", "file with a fault script (see docs/simulator.md#fault-scripts)")
 	flags.StringVar(&f.Alertmanager, "alertmanager", "",
 		"also send the alerts of "+rehearsal.BadNight+" to an Alertmanager on this machine, such as http://127.0.0.1:9093")
 	flags.StringVar(&f.Nodes, "nodes", "simulated", nodesUsage)

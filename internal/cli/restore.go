@@ -73,10 +73,7 @@ func (r *restorer) run(cmd *cobra.Command, args []string) error {
 		r.options.HoldAddOns = &r.holdAddOns
 	}
 	config, job := r.jobOf(scope)
-	return r.in(cmd.Context(), args[0], config, func(ctx context.Context, s operation.Env) error {
-		s.User = filledPrompts{s.User, args[0]}
-		return job(ctx, s)
-	})
+	return r.in(cmd.Context(), args[0], config, job)
 }
 
 func (r *restorer) jobOf(scope restoreScope) (session.Config, func(context.Context, operation.Env) error) {

@@ -139,7 +139,7 @@ func (a *app) in(
 	if err := checkCaller(ctx, a, s); err != nil {
 		return err
 	}
-	err = f(ctx, operation.Env{Session: s, User: a})
+	err = f(ctx, operation.Env{Session: s, User: filledPrompts{a, path}})
 	if s.Wrote() || (c.Writes && !c.DryRun && err == nil) {
 		ownership.RememberReal(s)
 	}

@@ -93,7 +93,7 @@ func (a *app) simCommand() *cobra.Command {
 // defaultProject is the project of a region without a seed.
 const defaultProject = "11111111-1111-4111-8111-111111111111"
 
-const nodesUsage = "simulated or real: real nodes run Talos itself (see docs/develop/simulator.md)"
+const nodesUsage = "simulated or real: real nodes run Talos itself (see docs/simulator.md#real-talos-nodes)"
 
 type simFlags struct {
 	listen, dir, faults, seed, project, region, zone, log, nodes string
@@ -122,7 +122,7 @@ stand-in. bastide never saves a chart from the simulated region into an environm
 	flags.StringVar(&f.listen, "listen", "127.0.0.1:8700", "loopback address and port; port 0 picks a free one")
 	flags.StringVar(&f.dir, "dir", sim.DefaultDir(), "folder for disks, process files and region.json")
 	flags.Float64Var(&f.speed, "speed", 1, "how many times faster than a real region to run")
-	flags.StringVar(&f.faults, "faults", "", "file with a fault script (see docs/develop/simulator.md)")
+	flags.StringVar(&f.faults, "faults", "", "file with a fault script (see docs/simulator.md#fault-scripts)")
 	flags.StringVar(&f.seed, "seed", "", "file with the initial state: project, snapshots, SSH key, domains, permissions")
 	flags.StringVar(&f.project, "project", "", "default project of sim env (default: the seed's, or "+defaultProject+")")
 	flags.StringVar(&f.region, "region", "fr-par", "default region of sim env")
@@ -206,7 +206,7 @@ func (f simFlags) read(o *sim.Options) error {
 		}
 		if o.Faults, err = fault.Parse(text); err != nil {
 			return outcome.Refuse("the fault script "+f.faults+" is not valid", err.Error(),
-				"see docs/develop/simulator.md for its form")
+				"see docs/simulator.md#fault-scripts for its form")
 		}
 	}
 	if f.seed != "" {

@@ -203,7 +203,7 @@ You can interrupt or kill upgrade at any time: run it again, and it continues.`,
 	cmd.Flags().StringVar(&o.Approved, "approved", "",
 		"run without confirmation, but only the upgrade with this ID (from plan --output markdown or json)")
 	cmd.Flags().StringVar(&o.To, "to", "",
-		"first write this version of Kubernetes (1.36.3) or Talos (v1.14.1) into the file")
+		"first write this version of Kubernetes (1.36.3) or Talos (v1.14.2) into the file")
 	cmd.Flags().BoolVar(&o.AllowUnknown, "allow-unknown-version", false,
 		"upgrade even if this bastide release does not know the Talos version in the file")
 	completes(cmd, "to") // no names of files

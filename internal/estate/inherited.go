@@ -29,17 +29,17 @@ func Unmentioned(e *Estate) []Inherited { return e.inherited }
 // those that it has cleared. e is a copy of the file.
 func Unset(e *Estate, things []Inherited) (cleared []Inherited) {
 	for _, thing := range things {
-		switch alerts := &e.Maintenance.Alerts; thing.Field {
+		switch thing.Field {
 		case "kubernetes.oidc.clientID":
 			e.Kubernetes.OIDC = nil
 		case "kubernetes.apiServer.auditWebhook.url":
 			e.Kubernetes.APIServer.AuditWebhook = nil
 		case "maintenance.alerts.alertmanager":
-			alerts.Alertmanager = ""
+			e.Maintenance.Alerts.Alertmanager = ""
 		case "maintenance.alerts.webhook":
-			alerts.Webhook = ""
+			e.Maintenance.Alerts.Webhook = ""
 		case "maintenance.alerts.heartbeat":
-			alerts.Heartbeat = ""
+			e.Maintenance.Alerts.Heartbeat = ""
 		default:
 			continue
 		}

@@ -21,7 +21,7 @@ const stagedVariable = "BASTIDE_TEST_STAGED"
 //	go test -c -o offsite.test ./internal/backup/offsite
 //	unshare -rn sh -c 'ip link set lo up && ./offsite.test -test.run=NONE -test.bench=Copy -test.benchtime=1x'
 //
-// On two cores without SHA instructions (sha_ni in /proc/cpuinfo), it misses its bar; see docs/develop/fidelity.md.
+// On two cores without SHA instructions (sha_ni in /proc/cpuinfo), it misses its bar; see docs/develop/benchmarks.md.
 func BenchmarkCopy(b *testing.B) {
 	for _, megabytes := range []int64{200, 2000} {
 		b.Run(fmt.Sprint(megabytes, "MB"), func(b *testing.B) {

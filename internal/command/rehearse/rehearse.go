@@ -192,8 +192,8 @@ func (a *Options) showAccess(s *rehearsal.Stage, access sim.Access) {
 	a.UI.Result("kept", fmt.Sprintf(`use the cluster:    %[2]s kubectl %[3]s get nodes -o wide
 watch in a browser: %[4]s/sim/
 delete the cluster: %[2]s destroy %[3]s
-stop the region:    %[2]s sim stop --dir %[5]s
+stop the region:    %[2]s sim stop %[5]s
 to use Scaleway's own CLI in this region, first run: source %[1]s`,
-		shell.Path(s.Script), shell.Path(os.Args[0]), shell.Path(s.Env), access.URL, shell.Path(s.Region)),
+		shell.Path(s.Script), shell.Path(os.Args[0]), shell.Path(s.Env), access.URL, shell.Path(s.Dir)),
 		map[string]string{"exports": s.Script, "env": s.Env, "url": access.URL, "region": s.Region})
 }
