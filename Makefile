@@ -220,6 +220,7 @@ quick-tests: $(if $(SOAK_SCENE),tools,cluster-tools)
 
 generate: ## write the pages and lists that follow from the code; read the difference before you commit it
 	go test -tags cluster ./internal/cli -run TestReference -update
+	go test -tags cluster ./internal/estate -run TestManualHasTheTables -update
 	go test -tags cluster ./internal/outcome/problem -update
 	go test -tags cluster ./internal/sim -run TestCallsThatEachKeyMayMake -update
 	go test -tags cluster ./test/compat -run TestOffers -update
@@ -309,6 +310,9 @@ bench-nodes: build cilium ## what a dead or replaced node costs visitors and kub
 
 bench-plan: cluster-tools ## plan, status and up on the production checklist's estate, next to OpenTofu if it is installed
 	go run ./test/bench -binary "$(BASTIDE)" -nodes= -up=false -roll 0 -runs 3 $(ARGS)
+
+bench-daily: cluster-tools ## a release, status, a backup and other commands of every day, next to Helm and kubectl
+	go run ./test/bench -binary "$(BASTIDE)" -daily $(ARGS)
 
 bench-image: ## a compressed disk to a qcow2 file in a store, against zstd, qemu-img and aws; it needs these, 12 GB and an idle machine
 	go run ./test/bench/image $(ARGS)

@@ -9,6 +9,11 @@
 //	make bench-plan ARGS="-table 5"
 //	make bench-plan ARGS="-table 5 -scale 1 -objects=false -hold"
 //	make bench-plan ARGS="-env examples/private -baseline /path/to/older/bastide"
+//
+// With -daily, it measures the commands of every day instead, and sorts them by the gap to their goals.
+//
+//	make bench-daily ARGS="-runs 9 -baseline /path/to/older/bastide"
+//	BENCH_CHAIN=1 make bench-daily ARGS="-rows release -scale 1 -runs 1 -hold"
 package main
 
 import (
@@ -20,6 +25,7 @@ import (
 	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -40,6 +46,9 @@ type config struct {
 
 	claim   bool // only its restore is measured
 	restore bool // only that is measured
+
+	daily bool           // only the commands of every day are measured
+	rows  *regexp.Regexp // chooses among them
 
 	table      []int         // sizes of the estates with add-ons whose commands run side by side
 	tableSpeed float64       // of their regions
@@ -67,7 +76,7 @@ func main() {
 
 func parse() (config, error) {
 	var c config
-	var nodes, table string
+	var nodes, table, rows string
 	flag.StringVar(&c.binary, "binary", "bin/bastide", "the program to measure")
 	flag.StringVar(&c.env, "env", "",
 		"the environment whose first pool is grown (default: the production checklist's for -table, else examples/private)")
@@ -84,10 +93,13 @@ func parse() (config, error) {
 	flag.DurationVar(&c.bastion, "bastion", 30*time.Millisecond, "their round trip to the bastion")
 	flag.BoolVar(&c.claim, "claim", false, "measure only the restore of a claim")
 	flag.BoolVar(&c.restore, "restore", false, "measure only the restore of a point")
+	flag.BoolVar(&c.daily, "daily", false, "measure only the commands of every day, on the preset small")
+	flag.StringVar(&rows, "rows", "", "with -daily: measure only the rows whose names match this regular expression")
 	flag.IntVar(&c.scale, "scale", 10,
-		"without -env: also measure the table's first size with this many times the restore points and claims; 1 skips it")
+		"without -env: also measure the table's first size with this many times the restore points and claims, "+
+			"or with -daily the objects, claims and add-ons; 1 skips it")
 	flag.StringVar(&c.baseline, "baseline", "",
-		"an older binary, whose plan runs in the table's turns; with -env, it is also measured in its own region")
+		"an older binary, whose plan runs in the table's turns; with -env or -daily, it is measured in its own region")
 	flag.BoolVar(&c.hold, "hold", false,
 		"end with the table, and keep its last region running with the delays on until interrupted")
 	flag.Parse()
@@ -108,6 +120,9 @@ func parse() (config, error) {
 	}
 	if c.table, err = sizes("-table", table); err != nil {
 		return c, err
+	}
+	if c.rows, err = regexp.Compile(rows); err != nil {
+		return c, fmt.Errorf("-rows: %w", err)
 	}
 	if c.runs < 1 {
 		return c, errors.New("-runs must be at least 1")
@@ -145,6 +160,9 @@ func run(ctx context.Context, c config) error {
 		fmt.Fprintln(os.Stderr, "the scratch folder is", scratch)
 	} else {
 		defer func() { _ = os.RemoveAll(scratch) }() // the results do not depend on it
+	}
+	if c.daily {
+		return runDaily(ctx, c)
 	}
 	if c.claim {
 		return measureClaim(ctx, c, os.Stdout)

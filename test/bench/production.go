@@ -49,13 +49,20 @@ func checklistAdditions() ([]string, error) {
 	return additions, nil
 }
 
-// writeProduction writes the environment that the production checklist leads to.
-func writeProduction(ctx context.Context, binary, env string) error {
-	cmd := exec.CommandContext(ctx, binary, "init", env, "--yes", "--name", "staging", "--ssh-key", "new")
+// initEnvironment lets a binary write a new environment.
+func initEnvironment(ctx context.Context, binary, env string, flags ...string) error {
+	args := append([]string{"init", env, "--yes", "--name", "staging", "--ssh-key", "new"}, flags...)
+	cmd := exec.CommandContext(ctx, binary, args...)
 	// Without the user's API key, init calls no real account.
 	cmd.Env = slices.DeleteFunc(os.Environ(), func(pair string) bool { return strings.HasPrefix(pair, "SCW_") })
 	cmd.Env = append(cmd.Env, "SCW_CONFIG_PATH="+os.DevNull, "BASTIDE_BUILT_IN_VERSIONS=1")
-	if _, err := timed(cmd); err != nil {
+	_, err := timed(cmd)
+	return err
+}
+
+// writeProduction writes the environment that the production checklist leads to.
+func writeProduction(ctx context.Context, binary, env string) error {
+	if err := initEnvironment(ctx, binary, env); err != nil {
 		return err
 	}
 

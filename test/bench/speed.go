@@ -164,7 +164,8 @@ var traced = regexp.MustCompile(`(?m)debug: (\d{4}-\S+Z) (\w+) (.*) -> .* \(([\d
 func (s *scene) sampler(ctx context.Context, args ...string) func() (sample, error) {
 	return func() (sample, error) {
 		before := treeCPU(s.Access.PID)
-		o, err := s.bastide(ctx, append(args, "--debug")...)
+		// The flag comes early, because bastide kubectl passes on all that follows the environment.
+		o, err := s.bastide(ctx, slices.Concat(args[:1], []string{"--debug"}, args[1:])...)
 		if err != nil {
 			return sample{}, err
 		}
@@ -235,10 +236,15 @@ func (c *config) prepareTable(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("charts: %w", err)
 	}
-	fmt.Printf("\n%s\n%s", title, charts)
-	fmt.Printf("%s added to every call of Scaleway and object storage, %s round trip to the bastion, medians of %d\n",
-		added, c.bastion, c.runs)
+	fmt.Printf("\n%s\n%s%s", title, charts, c.conditions())
 	return nil
+}
+
+// conditions returns a line that says how inTurns measures.
+func (c config) conditions() string {
+	return fmt.Sprintf(
+		"%s added to every call of Scaleway and object storage, %s round trip to the bastion, medians of %d\n",
+		added, c.bastion, c.runs)
 }
 
 // tableEstates lists the estates to measure, each of which gets its own region.

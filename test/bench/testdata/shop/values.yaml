@@ -1,0 +1,1 @@
+image: example.org/shop:0
