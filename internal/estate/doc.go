@@ -9,18 +9,22 @@
 // steps add a chart called node-agent. Paths begin at the root of the repository.
 //
 // 1. In internal/estate/types_addons.go, give [Addons] a field, and give the field a type with exactly these four
-// fields in this order. The comments become descriptions in the JSON schema. Write the default version as the chart's
-// repository does, with or without a v.
+// fields in this order. The comments become descriptions in the schema and the manual. Write the default version as the
+// chart's repository does, with or without a v.
 //
-//	NodeAgent NodeAgent `yaml:"nodeAgent"` // reports on each node
+//	// node-agent, which reports on each node.
+//	NodeAgent NodeAgent `yaml:"nodeAgent"`
 //
 //	// NodeAgent reports what happens on each node.
 //	type NodeAgent struct {
-//		Enabled *bool          `yaml:"enabled" estate:"default=false"` // whether the estate has it
-//		Version string         `yaml:"version" estate:"default=1.2.3"` // of the chart at https://charts.example.org
-//		Values  map[string]any `yaml:"values"` // of the chart; they win over those that bastide sets
-//
-//		ValuesFiles []string `yaml:"valuesFiles"` // files with more values; later ones win, and values over all
+//		// Installs the add-on.
+//		Enabled *bool `yaml:"enabled" estate:"default=false"`
+//		// The version of the chart at `https://charts.example.org`.
+//		Version string `yaml:"version" estate:"default=1.2.3"`
+//		// Chart values, which override those that bastide sets.
+//		Values map[string]any `yaml:"values"`
+//		// Values files. Later files override earlier ones, and `values` overrides all files.
+//		ValuesFiles []string `yaml:"valuesFiles"`
 //	}
 //
 // 2. In internal/estate/chart_addons.go, add the row to the end of ChartAddons. If bastide has to give values to the
@@ -47,13 +51,8 @@
 //
 //	{{- include "part" (list . "Deployment" "node-agent") }}
 //
-// 4. In docs/estate-file.md, add the four fields to the table that has addons.metricsServer. A test looks for each
-// field in backquotes, and for its default in the same row. Also name the add-on in docs/add-ons.md, under "Enable a
-// built-in add-on", and among the stand-ins in docs/simulator.md.
-//
-//	| `addons.nodeAgent.enabled` | `false` | reports on each node |
-//	| `addons.nodeAgent.version` | `1.2.3` | chart version |
-//	| `addons.nodeAgent.values`, `addons.nodeAgent.valuesFiles` | | chart values, and files with more of them |
+// 4. Name the add-on in docs/add-ons.md, under "Enable a built-in add-on", and among the stand-ins in
+// docs/simulator.md. The next step writes its fields into docs/estate-file.md.
 //
 // 5. Add the new fields to the list of what later releases have to keep, and run the tests. They range over the table,
 // so only a function for settings needs a new test.

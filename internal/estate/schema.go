@@ -12,7 +12,7 @@ import (
 	"strings"
 )
 
-// The schema's descriptions are the comments on the fields in these files.
+// The comments on the fields in these files are the descriptions in the schema, the manual and bastide explain.
 var (
 	//go:embed types.go
 	typesSource string
@@ -41,9 +41,7 @@ var (
 // The generator is our own, because the keys, defaults and requirements are in tags that
 // the decoder reads too. A library would need them twice.
 func Schema() ([]byte, error) {
-	docs := fieldDocs(typesSource, addonsSource, servicesSource, backupSource, healthSource, edgeSource, maintenanceSource,
-		peopleSource, tenantsSource)
-	g := generator{docs: docs, definitions: map[string]any{}}
+	g := generator{docs: descriptions(), definitions: map[string]any{}}
 	root := g.object(reflect.TypeFor[Estate]())
 	root["$schema"] = "https://json-schema.org/draft/2020-12/schema"
 	root["$id"] = "urn:bastide:estate:v1" // a name, and no address: nothing is to be fetched
@@ -170,6 +168,12 @@ func (g *generator) example(t reflect.Type, text string) any {
 		}
 	}
 	return text
+}
+
+// descriptions returns the comments of all types of the file, by "Type" and "Type.Field".
+func descriptions() map[string]string {
+	return fieldDocs(typesSource, addonsSource, servicesSource, backupSource, healthSource, edgeSource,
+		maintenanceSource, peopleSource, tenantsSource)
 }
 
 // fieldDocs returns the comments on types and fields, each as one line.

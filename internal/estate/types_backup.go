@@ -10,24 +10,37 @@ import (
 
 // Backup is what the cluster saves regularly.
 type Backup struct {
-	Enabled *bool `yaml:"enabled" estate:"default=true"` // false switches off all that this section asks for
-
-	Etcd     EtcdBackup `yaml:"etcd"`     // etcd holds everything that Kubernetes knows
-	Volumes  bool       `yaml:"volumes"`  // let maintain take restore points: etcd with the volumes of claims; on by default with addons.storage
-	Postgres bool       `yaml:"postgres"` // restore points also get a backup of each managed database; on by default up to 585GB
-	Points   Points     `yaml:"points"`   // how often, and how many stay
-	Copies   *Copies    `yaml:"copies"`   // let maintain copy restore points to store.replica
-
-	HoldAddOns bool `yaml:"holdAddOns"` // a restore keeps your charts and manifests as its backup has them; on by default
+	// `false` switches off all backups, whatever the other fields say.
+	Enabled *bool `yaml:"enabled" estate:"default=true"`
+	// Encrypted etcd snapshots in the cluster's bucket.
+	Etcd EtcdBackup `yaml:"etcd"`
+	// Lets `maintain` and `backup create` take restore points that include volume data. Default: on with
+	// `addons.storage`.
+	Volumes bool `yaml:"volumes"`
+	// Includes a dump of each database in `services.postgres.databases` in restore points, so that bastide can restore
+	// it. Scaleway's automatic backups are separate, in `services.postgres.backup`. Default: on with a database of up
+	// to 585 GB.
+	Postgres bool `yaml:"postgres"`
+	// The schedule and retention of restore points.
+	Points Points `yaml:"points"`
+	// Lets `maintain` and `backup copy` copy restore points to the off-site bucket, `store.replica`.
+	Copies *Copies `yaml:"copies"`
+	// Makes a cluster restore keep your charts and manifests as they are in the backup. Default: `true`.
+	HoldAddOns bool `yaml:"holdAddOns"`
 }
 
 // Copies says how often bastide maintain copies a restore point to the replica, and how many copies stay.
 type Copies struct {
-	Every  string `yaml:"every" estate:"default=24h"` // a period of points, or 48h, 72h or 168h
-	Keep   int    `yaml:"keep" estate:"default=2"`    // how many copies stay; each has all data
-	Daily  int    `yaml:"daily"`                      // the first copy of a day also stays, for this many days
-	Weekly int    `yaml:"weekly"`                     // the first copy of a week also stays, for this many weeks
-	Check  string `yaml:"check"`                      // let maintain check the newest copy this often, such as 168h
+	// The interval between off-site copies.
+	Every string `yaml:"every" estate:"default=24h"`
+	// How many of the newest off-site copies to keep. Each contains all data.
+	Keep int `yaml:"keep" estate:"default=2"`
+	// For how many days to keep the first off-site copy of each day. Default: `0`.
+	Daily int `yaml:"daily"`
+	// For how many weeks to keep the first off-site copy of each week. Default: `0`.
+	Weekly int `yaml:"weekly"`
+	// The interval at which `maintain` checks the newest off-site copy. Default: no checks.
+	Check string `yaml:"check"`
 }
 
 // Period is the time between two copies.
@@ -46,11 +59,16 @@ func (b Backup) CopyPeriod() time.Duration { return max(b.Copies.Period(), b.Poi
 
 // Points says when bastide maintain takes restore points, and how many stay.
 type Points struct {
-	Every  string `yaml:"every" estate:"default=24h"` // 1h, 2h, 3h, 4h, 6h, 8h, 12h or 24h
-	Keep   int    `yaml:"keep" estate:"default=3"`    // how many whole points stay; each costs a third of its volumes
-	Daily  int    `yaml:"daily"`                      // the first point of a day also stays, for this many days; by default 4
-	Weekly int    `yaml:"weekly"`                     // the first point of a week also stays, for this many weeks; by default 3
-	Check  string `yaml:"check"`                      // let maintain check the newest point this often, such as 168h
+	// The interval between restore points.
+	Every string `yaml:"every" estate:"default=24h"`
+	// How many of the newest whole restore points to keep. Each costs a third of the price of its volumes.
+	Keep int `yaml:"keep" estate:"default=3"`
+	// For how many days to keep the first restore point of each day. Default: `4`.
+	Daily int `yaml:"daily"`
+	// For how many weeks to keep the first restore point of each week. Default: `3`.
+	Weekly int `yaml:"weekly"`
+	// The interval at which `maintain` checks the newest restore point. Default: no checks.
+	Check string `yaml:"check"`
 }
 
 // Period is the time between two points.
@@ -94,16 +112,22 @@ func (e *Estate) UndumpedDatabases() []string {
 
 // EtcdBackup lets the cluster take encrypted snapshots of etcd, into the estate's bucket.
 type EtcdBackup struct {
-	Every string        `yaml:"every" estate:"default=6h"` // 1h, 2h, 3h, 4h, 6h, 8h, 12h or 24h
-	Keep  KeepSnapshots `yaml:"keep"`                      // which snapshots stay
-	Key   string        `yaml:"key"`                       // secret in Secret Manager with the API key that writes them; by default NAME-backup
+	// The interval between etcd snapshots.
+	Every string `yaml:"every" estate:"default=6h"`
+	// The retention of etcd snapshots.
+	Keep KeepSnapshots `yaml:"keep"`
+	// The Secret Manager secret that stores the API key for uploading etcd snapshots. Default: `NAME-backup`.
+	Key string `yaml:"key"`
 }
 
 // KeepSnapshots says which snapshots stay. bastide deletes the others when it takes or checks one.
 type KeepSnapshots struct {
-	Last   int `yaml:"last" estate:"default=8"`   // the newest ones
-	Daily  int `yaml:"daily" estate:"default=7"`  // one a day, for this many days
-	Weekly int `yaml:"weekly" estate:"default=4"` // one a week, for this many weeks
+	// How many of the newest etcd snapshots to keep. Scheduled and on-demand snapshots are counted separately.
+	Last int `yaml:"last" estate:"default=8"`
+	// For how many days to keep one etcd snapshot a day.
+	Daily int `yaml:"daily" estate:"default=7"`
+	// For how many weeks to keep one etcd snapshot a week.
+	Weekly int `yaml:"weekly" estate:"default=4"`
 }
 
 // BackupName is the add-on that takes snapshots.

@@ -10,37 +10,56 @@ import (
 
 // Maintenance says what bastide maintain may do. It only reports what it may not repair.
 type Maintenance struct {
-	Snapshots  bool    `yaml:"snapshots"`  // check the newest etcd snapshot, copy it to the replica, prune, and take one if they are late; on by default with backups
-	Defragment bool    `yaml:"defragment"` // defragment etcd when that pays, and clear the alarm NOSPACE; on by default
-	Repair     *Repair `yaml:"repair"`     // reboot and replace dead workers
-	Window     *Window `yaml:"window"`     // when an upgrade may begin that the file already asks for
-	Alerts     Alerts  `yaml:"alerts"`     // who hears of problems
-
-	InCluster bool `yaml:"inCluster"` // up installs a pod that runs bastide maintain; on by default
-	Pod       Pod  `yaml:"pod"`       // settings of that pod
+	// Lets `maintain` check the newest etcd snapshot, copy it off-site, prune old ones, and take one if they are late.
+	// Default: on with backups.
+	Snapshots bool `yaml:"snapshots"`
+	// Lets `maintain` defragment etcd, and clear the alarm `NOSPACE`. Default: `true`.
+	Defragment bool `yaml:"defragment"`
+	// Lets `maintain` reboot, power off and replace dead workers.
+	Repair *Repair `yaml:"repair"`
+	// The maintenance window. `maintain` starts an upgrade that the file asks for only while it is open.
+	Window *Window `yaml:"window"`
+	// Where `maintain` sends alerts. Each address is a URL, or a `$NAME` reference to an environment variable or secret
+	// that contains the URL.
+	Alerts Alerts `yaml:"alerts"`
+	// Runs `maintain` in the cluster, in the maintenance pod. Default: `true`.
+	InCluster bool `yaml:"inCluster"`
+	// Settings of the maintenance pod.
+	Pod Pod `yaml:"pod"`
 }
 
 // Pod says how bastide maintain runs in the cluster.
 type Pod struct {
-	Every string `yaml:"every"` // time between two rounds; by default 5m
-	Image string `yaml:"image"` // an image whose entrypoint is bastide; by default up pushes its own binary
-	Key   string `yaml:"key"`   // secret in Secret Manager with the pod's API key; by default ESTATE-maintain
-
-	ReplicaKey *ReplicaKey `yaml:"replicaKey"` // lets the pod copy to store.replica, and delete there
+	// The interval between the pod's rounds, at most one hour. Default: `5m`.
+	Every string `yaml:"every"`
+	// A custom image whose entrypoint is bastide, with a tag or a digest. Default: the image that `up` pushes.
+	Image string `yaml:"image"`
+	// The Secret Manager secret that stores the pod's API key. Default: `NAME-maintain`.
+	Key string `yaml:"key"`
+	// The API key with which the pod writes to the off-site bucket, and deletes there.
+	ReplicaKey *ReplicaKey `yaml:"replicaKey"`
 }
 
 // ReplicaKey is a key of the replica's store.
 type ReplicaKey struct {
-	Access string `yaml:"access" estate:"required,example=${REPLICA_ACCESS}"` // access key, as ${NAME} of secrets.values
-	Secret string `yaml:"secret" estate:"required,example=${REPLICA_SECRET}"` // secret key, likewise
+	// The access key, as a `${NAME}` reference to `secrets.values`.
+	Access string `yaml:"access" estate:"required,example=${REPLICA_ACCESS}"`
+	// The secret key, as a `${NAME}` reference to `secrets.values`.
+	Secret string `yaml:"secret" estate:"required,example=${REPLICA_SECRET}"`
 }
 
 // Repair says when a dead worker is rebooted, when its volumes are freed, and when it is replaced.
 type Repair struct {
-	RebootAfter     string `yaml:"rebootAfter" estate:"default=15m"` // how long a worker is dead before it is rebooted
-	ReleaseAfter    string `yaml:"releaseAfter"`                     // how long it is dead before it is powered off, so that its volumes can move; by default never
-	ReplaceAfter    string `yaml:"replaceAfter"`                     // how long it is dead before it is replaced; by default never
-	DeleteLocalData bool   `yaml:"deleteLocalData"`                  // also replace a worker that has local volumes, whose data is lost
+	// How long a worker has to be dead before it is rebooted. With `releaseAfter`, Elastic Metal gets at least 15
+	// minutes.
+	RebootAfter string `yaml:"rebootAfter" estate:"default=15m"`
+	// How long a worker has to be dead before it is powered off, so that its pods can move with their volumes. `init`
+	// writes `10m` for two or more workers. Default: never.
+	ReleaseAfter string `yaml:"releaseAfter"`
+	// How long a worker has to be dead before it is replaced. Default: never.
+	ReplaceAfter string `yaml:"replaceAfter"`
+	// Replaces a worker even if it has local volumes, whose data is then lost.
+	DeleteLocalData bool `yaml:"deleteLocalData"`
 }
 
 // Reboot returns RebootAfter as a duration.
@@ -63,10 +82,14 @@ func (r Repair) Replace() time.Duration {
 
 // Window is the time of the week in which an upgrade may begin.
 type Window struct {
-	Days     []string `yaml:"days"`                                  // on which it opens, such as [sat, sun]; by default every day
-	Start    string   `yaml:"start" estate:"required,example=03:00"` // when it opens, from 00:00 to 23:59
-	Hours    int      `yaml:"hours" estate:"default=3"`              // how long it stays open
-	TimeZone string   `yaml:"timeZone" estate:"default=UTC"`         // such as Europe/Paris
+	// The days on which the window opens, such as `[sat, sun]`. Default: all.
+	Days []string `yaml:"days"`
+	// The time of day at which the window opens, such as `"03:00"`.
+	Start string `yaml:"start" estate:"required,example=03:00"`
+	// How many hours the window lasts.
+	Hours int `yaml:"hours" estate:"default=3"`
+	// The window's time zone, such as `Europe/Paris`.
+	TimeZone string `yaml:"timeZone" estate:"default=UTC"`
 }
 
 // weekdays are in the order of time.Weekday.
@@ -107,11 +130,14 @@ func nearestJump(at time.Time) time.Time {
 
 // Alerts are the receivers of what bastide maintain finds.
 type Alerts struct {
-	Alertmanager Address `yaml:"alertmanager"` // URL of an Alertmanager, or $NAME of an environment variable that has it
-	Webhook      Address `yaml:"webhook"`      // URL that gets each problem as JSON when it begins and ends, or $NAME
-	Heartbeat    Address `yaml:"heartbeat"`    // URL that is called after each round whose alerts were delivered, or $NAME
-
-	Chat string `yaml:"chat"` // slack, discord, teams or google-chat, if the webhook belongs to that chat
+	// The address of an Alertmanager.
+	Alertmanager Address `yaml:"alertmanager"`
+	// The address that receives each problem as JSON when it begins and ends.
+	Webhook Address `yaml:"webhook"`
+	// The address that is called after each round whose alerts were delivered.
+	Heartbeat Address `yaml:"heartbeat"`
+	// The chat service to which the webhook belongs, if any.
+	Chat string `yaml:"chat"`
 }
 
 // Chats are the values of Alerts.Chat.

@@ -2,10 +2,14 @@ package estate
 
 // Services are the managed services next to the cluster.
 type Services struct {
-	Postgres *Postgres         `yaml:"postgres"` // a managed PostgreSQL instance that only the private network reaches
-	Buckets  []Bucket          `yaml:"buckets"`  // the application's buckets
-	Registry *Registry         `yaml:"registry"` // a container registry namespace
-	Secrets  []SecretContainer `yaml:"secrets"`  // containers in Secret Manager; what is in them is never read or written
+	// A managed PostgreSQL instance, which only the private network can reach.
+	Postgres *Postgres `yaml:"postgres"`
+	// The application's buckets.
+	Buckets []Bucket `yaml:"buckets"`
+	// A container registry namespace.
+	Registry *Registry `yaml:"registry"`
+	// Secrets in Secret Manager. bastide creates them, but you store their values.
+	Secrets []SecretContainer `yaml:"secrets"`
 }
 
 // NewPostgresEngine is the engine of a new instance, unless the file names one.
@@ -13,38 +17,61 @@ const NewPostgresEngine = "PostgreSQL-17"
 
 // Postgres is a managed PostgreSQL instance.
 type Postgres struct {
-	Engine           string            `yaml:"engine"`                                  // such as PostgreSQL-17, which a new instance gets if this is omitted; one that exists or has dumps keeps its version as it is
-	Type             string            `yaml:"type" estate:"required,example=DB-DEV-S"` // node type, such as DB-DEV-S
-	HighAvailability bool              `yaml:"highAvailability"`                        // a second node stands by
-	Encrypted        bool              `yaml:"encrypted"`                               // a new instance gets an encrypted volume, which is the default; one that exists stays as it is
-	Volume           DatabaseVolume    `yaml:"volume"`
-	Backup           DatabaseBackup    `yaml:"backup"`
-	Settings         map[string]string `yaml:"settings"`  // of the engine, such as max_connections
-	Databases        []string          `yaml:"databases"` // names
-	Users            []DatabaseUser    `yaml:"users"`     // the first is the instance's first user
+	// The PostgreSQL version. Raising it upgrades the database. Default: that of the existing instance, or else of the
+	// newest dump in a restore point, or else `PostgreSQL-17`.
+	Engine string `yaml:"engine"`
+	// The node type, such as `DB-DEV-S`.
+	Type string `yaml:"type" estate:"required,example=DB-DEV-S"`
+	// Adds a standby node, which you cannot remove later.
+	HighAvailability bool `yaml:"highAvailability"`
+	// Encrypts a new instance, but not its logical backups. For an existing instance, `plan` prints the command that
+	// encrypts it. Default: `true`.
+	Encrypted bool `yaml:"encrypted"`
+	// The database's volume.
+	Volume DatabaseVolume `yaml:"volume"`
+	// Scaleway's automatic backups, which bastide cannot restore. They are separate from the dumps of
+	// `backup.postgres`.
+	Backup DatabaseBackup `yaml:"backup"`
+	// PostgreSQL settings, such as `max_connections`. If you remove a setting, the database keeps its last value.
+	Settings map[string]string `yaml:"settings"`
+	// The names of the databases, each of up to 63 lower-case letters, digits, `-` and `_`.
+	Databases []string `yaml:"databases"`
+	// The database users. The instance is created with the first one. Default: at least one is required.
+	Users []DatabaseUser `yaml:"users"`
 }
 
 // DatabaseVolume is the block storage of a managed database.
 type DatabaseVolume struct {
-	Size Size `yaml:"size" estate:"default=10GB"` // whole decimal GB; it can grow and never shrink
-	IOPS int  `yaml:"iops" estate:"default=5000"` // 5000 or 15000
+	// The volume's size in whole GB, from 5GB to 10TB. It cannot shrink.
+	Size Size `yaml:"size" estate:"default=10GB"`
+	// The volume's IOPS.
+	IOPS int `yaml:"iops" estate:"default=5000"`
 }
 
 // DatabaseBackup is Scaleway's automatic backup of a managed database.
 type DatabaseBackup struct {
-	EveryHours int  `yaml:"everyHours" estate:"default=24"` // hours between two backups
-	KeepDays   int  `yaml:"keepDays" estate:"default=7"`    // days that a backup is kept
-	Disabled   bool `yaml:"disabled"`                       // no automatic backups
+	// The hours between two automatic backups.
+	EveryHours int `yaml:"everyHours" estate:"default=24"`
+	// For how many days Scaleway keeps an automatic backup.
+	KeepDays int `yaml:"keepDays" estate:"default=7"`
+	// Switches the automatic backups off.
+	Disabled bool `yaml:"disabled"`
 }
 
 // DatabaseUser is a user of the database. bastide makes the password and keeps
 // it in Secret Manager and the database, and in the namespaces that the user lists.
 type DatabaseUser struct {
-	Name            string            `yaml:"name" estate:"required,example=app"` // role name
-	Admin           bool              `yaml:"admin"`                              // may create databases and roles
-	PasswordVersion int               `yaml:"passwordVersion" estate:"default=1"` // raise it to make a new password
-	Privileges      map[string]string `yaml:"privileges"`                         // by database: all, readwrite, readonly, custom (left to SQL) or none; all of every database when left out
-	Namespaces      []string          `yaml:"namespaces"`                         // each gets the login as the Secret postgres-USER
+	// The user's name, with the same rules as database names.
+	Name string `yaml:"name" estate:"required,example=app"`
+	// Allows the user to create databases and roles.
+	Admin bool `yaml:"admin"`
+	// Increase this number to generate a new password.
+	PasswordVersion int `yaml:"passwordVersion" estate:"default=1"`
+	// The user's privileges, keyed by database: `all`, `readwrite`, `readonly`, `none`, or `custom`, which leaves them
+	// to SQL. A database that you leave out gets `none`. Default: `all` on every database; required with tenants.
+	Privileges map[string]string `yaml:"privileges"`
+	// The namespaces in which bastide creates the Secret `postgres-USER` with the login.
+	Namespaces []string `yaml:"namespaces"`
 }
 
 // CustomRights is what Scaleway reports for rights that match none of its permissions, as after a new table or a
@@ -53,59 +80,90 @@ const CustomRights = "custom"
 
 // Bucket is a bucket of Object Storage. Names are unique among all customers.
 type Bucket struct {
-	Name       string            `yaml:"name" estate:"required,example=staging-app"` // unique among all customers
-	Versioning string            `yaml:"versioning" estate:"default=enabled"`        // enabled or disabled
-	Tags       map[string]string `yaml:"tags"`                                       // in addition to bastide's own
-	Lifecycle  []LifecycleRule   `yaml:"lifecycle"`                                  // when objects expire
-	CORS       []CORSRule        `yaml:"cors"`                                       // which web pages may use it
+	// The bucket's name. It must be unique across all Scaleway customers, and cannot contain dots.
+	Name string `yaml:"name" estate:"required,example=staging-app"`
+	// Whether the bucket keeps old versions of objects.
+	Versioning string `yaml:"versioning" estate:"default=enabled"`
+	// Your own tags, in addition to bastide's.
+	Tags map[string]string `yaml:"tags"`
+	// Rules that delete old data. Each needs one of the fields that end in `Days`.
+	Lifecycle []LifecycleRule `yaml:"lifecycle"`
+	// Rules that let browsers access the bucket.
+	CORS []CORSRule `yaml:"cors"`
 }
 
 // LifecycleRule lets objects of a bucket expire.
 type LifecycleRule struct {
-	Name           string `yaml:"name" estate:"required,example=old-logs"` // unique in the bucket
-	Prefix         string `yaml:"prefix"`                                  // of the objects' keys; all objects when left out
-	ExpireDays     int    `yaml:"expireDays"`                              // days after which an object is deleted; 0 keeps it
-	OldVersionDays int    `yaml:"oldVersionDays"`                          // days after which a version that was replaced is deleted; 0 keeps it
-	AbortDays      int    `yaml:"abortDays"`                               // days after which an unfinished upload is given up; 0 keeps it
+	// The rule's name, which is unique in the bucket.
+	Name string `yaml:"name" estate:"required,example=old-logs"`
+	// Limits the rule to objects whose keys begin with this prefix.
+	Prefix string `yaml:"prefix"`
+	// The days until an object is deleted. Default: never.
+	ExpireDays int `yaml:"expireDays"`
+	// The days until a non-current version is deleted. Default: never.
+	OldVersionDays int `yaml:"oldVersionDays"`
+	// The days until an incomplete upload is deleted. Default: never.
+	AbortDays int `yaml:"abortDays"`
 }
 
 // CORSRule lets browsers use a bucket.
 type CORSRule struct {
-	Origins       []string `yaml:"origins" estate:"required,example=[https://app.example.org]"` // of the web pages
-	Methods       []string `yaml:"methods" estate:"required,example=[GET]"`                     // GET, PUT, POST, DELETE, HEAD
-	Headers       []string `yaml:"headers"`                                                     // that a request may have
-	ExposeHeaders []string `yaml:"exposeHeaders"`                                               // that a script may read
-	MaxAgeSeconds int      `yaml:"maxAgeSeconds"`                                               // seconds that a browser remembers the answer
+	// The allowed origins. Each can contain one `*` wildcard.
+	Origins []string `yaml:"origins" estate:"required,example=[https://app.example.org]"`
+	// The allowed methods.
+	Methods []string `yaml:"methods" estate:"required,example=[GET]"`
+	// The allowed request headers.
+	Headers []string `yaml:"headers"`
+	// The response headers that scripts can read.
+	ExposeHeaders []string `yaml:"exposeHeaders"`
+	// How long browsers cache the preflight response. Default: `0`.
+	MaxAgeSeconds int `yaml:"maxAgeSeconds"`
 }
 
 // Registry is a namespace of the container registry. Names are unique among all
 // customers in the region.
 type Registry struct {
-	Name        string `yaml:"name" estate:"required,example=staging"` // unique among all customers in the region
-	Description string `yaml:"description"`                            // for people
-	Public      bool   `yaml:"public"`                                 // anyone may pull
+	// The namespace's name. It must be unique across all customers in the region.
+	Name string `yaml:"name" estate:"required,example=staging"`
+	// The namespace's description, to which bastide adds the cluster's tag.
+	Description string `yaml:"description"`
+	// Allows anyone to pull images.
+	Public bool `yaml:"public"`
 }
 
 // SecretContainer is a secret of Secret Manager without its content.
 type SecretContainer struct {
-	Name      string   `yaml:"name" estate:"required,example=app/session-key"` // with its path: app/session-key is session-key in /app
-	Type      string   `yaml:"type" estate:"default=opaque"`                   // opaque, certificate, key_value, basic_credentials, database_credentials or ssh_key
-	Tags      []string `yaml:"tags"`                                           // in addition to bastide's own
-	Protected bool     `yaml:"protected"`                                      // Scaleway refuses to delete it
+	// The secret's path and name, such as `app/session-key`. The folder `bastide` is reserved.
+	Name string `yaml:"name" estate:"required,example=app/session-key"`
+	// The secret's type.
+	Type string `yaml:"type" estate:"default=opaque"`
+	// Your own tags, in addition to bastide's.
+	Tags []string `yaml:"tags"`
+	// Makes Scaleway and `destroy` refuse to delete the secret.
+	Protected bool `yaml:"protected"`
 }
 
 // SecretsKey puts an API key into the cluster, for a program such as External Secrets. The key reads
 // services.secrets and the passwords of the database.
 type SecretsKey struct {
-	Namespace string `yaml:"namespace" estate:"required,example=external-secrets"` // of the Secret; bastide creates it if no add-on has it
-	Name      string `yaml:"name" estate:"required,example=scaleway"`              // of the Secret
-	Key       string `yaml:"key"`                                                  // secret in Secret Manager with that key; by default NAME-secrets
+	// The Secret's namespace. bastide creates it if no add-on defines it.
+	Namespace string `yaml:"namespace" estate:"required,example=external-secrets"`
+	// The Secret's name.
+	Name string `yaml:"name" estate:"required,example=scaleway"`
+	// The Secret Manager secret from which bastide copies the API key. Default: `NAME-secrets`.
+	Key string `yaml:"key"`
 }
 
 // DNS are records that point at the estate.
 type DNS struct {
-	Zone string `yaml:"zone" estate:"required,example=example.org"` // zone at Scaleway; it is never created
-	API  string `yaml:"api"`                                        // name, relative to the zone, of the Kubernetes API: the load balancer's private address
-	Edge string `yaml:"edge"`                                       // name, relative to the zone, of the edge: the address that network.edgeAddress reserves
-	TTL  int    `yaml:"ttl" estate:"default=300"`                   // seconds
+	// An existing DNS zone at Scaleway.
+	Zone string `yaml:"zone" estate:"required,example=example.org"`
+	// The name of a record that points to the Kubernetes API: the load balancer, or the public control plane nodes. It
+	// is relative to the zone, whose apex is `@`.
+	API string `yaml:"api"`
+	// The name of a record that points to `network.edgeAddress` or to the edge nodes. `*` matches any name.
+	Edge string `yaml:"edge"`
+	// For how many seconds clients may cache the records. The edge of a public cluster always uses 60 if it serves
+	// hosts.
+	TTL int `yaml:"ttl" estate:"default=300"`
 }
