@@ -153,7 +153,7 @@ func TestKeyGivenAsAnArgumentIsNotShown(t *testing.T) {
 // withoutReport are the commands that change neither an estate nor its secrets, or have their own form
 // of report. A report has the command line, so those that could get a secret there by mistake have none either.
 var withoutReport = strings.Split("secrets set,secrets remove,secrets list,secrets show,secrets keygen,"+
-	"validate,schema,diff,render estate,render machines,render addons,render tenant,sim env,sim serve,sim stop,iam,cost,door,kubeconfig,"+
+	"explain,validate,schema,diff,render estate,render machines,render addons,render tenant,sim env,sim serve,sim stop,iam,cost,door,kubeconfig,"+
 	"history,talosconfig,watch,doctor,output,graph,support,probe,image check,image list,etcd list,secrets fingerprint,export tofu,gitops "+
 	"password,backup list,backup show,kubectl,talosctl,node list,version,help", ",")
 

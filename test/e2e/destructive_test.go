@@ -30,7 +30,7 @@ var harmless = map[string][]string{
 		"backup show", "node list",
 		"backup list", "cost", "diff", "doctor", "etcd check", "etcd list", "export tofu", "gitops password", "graph", "help", "history", "iam",
 		"image check", "image list", "kubeconfig", "output", "plan", "render addons", "render estate", "render machines",
-		"render tenant", "schema",
+		"render tenant", "schema", "explain",
 		"secrets fingerprint", "secrets list", "secrets show", "status", "support", "talosconfig", "validate", "version", "watch",
 	},
 	"they create keys, and refuse to replace any":  {"init", "secrets keygen", "secrets new"},
