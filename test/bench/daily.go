@@ -80,12 +80,11 @@ func runDaily(ctx context.Context, c config) error {
 
 // openPair creates the estate with each binary. The caller closes the pair, also after an error.
 func openPair(ctx context.Context, c config, scale int) (pair dailyPair, err error) {
-	if pair.measured, err = openDaily(ctx, c, scale); err != nil || c.baseline == "" {
+	if pair.measured, err = openDaily(ctx, c, c.binary, scale); err != nil || c.baseline == "" {
 		return pair, err
 	}
-	c.binary = c.baseline
 	c.dir = filepath.Join(c.dir, "baseline")
-	if pair.baseline, err = openDaily(ctx, c, scale); err != nil {
+	if pair.baseline, err = openDaily(ctx, c, c.baseline, scale); err != nil {
 		return pair, fmt.Errorf("with the baseline: %w", err)
 	}
 	return pair, nil

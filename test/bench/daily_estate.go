@@ -36,10 +36,12 @@ func writeApplications(env string, scale int) error {
 	}
 	var charts, manifests []string
 	for i := range scale {
-		shop, store := shopName(i), fmt.Sprintf("store-%d", i)
+		shop := shopName(i)
+		store := storeName(i)
 		charts = append(charts,
 			fmt.Sprintf("{name: %s, namespace: %[1]s, path: shop, valuesFiles: [%[1]s.yaml]}", shop))
-		manifests = append(manifests, fmt.Sprintf("{name: %s, namespace: %s, files: [%[1]s.yaml]}", store, storeNamespace))
+		manifests = append(manifests,
+			fmt.Sprintf("{name: %s, namespace: %s, files: [%[1]s.yaml]}", store, storeNamespace))
 
 		if err := writeBeside(env, shop, imageValues(shopImage(0))); err != nil {
 			return err
@@ -54,6 +56,7 @@ func writeApplications(env string, scale int) error {
 }
 
 func shopName(i int) string           { return fmt.Sprintf("shop-%d", i) }
+func storeName(i int) string          { return fmt.Sprintf("store-%d", i) }
 func shopImage(release int) string    { return fmt.Sprintf("example.org/shop:%d", release) }
 func imageValues(image string) string { return "image: " + image + "\n" }
 

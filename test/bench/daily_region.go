@@ -21,12 +21,13 @@ type dailyRegion struct {
 const volumesPerWorker = 10
 
 // openDaily starts a region and creates the estate. The binary writes the file itself, so an older one can read it.
+// The measured binary always serves the region, because an older region can refuse the API keys that open creates.
 // The caller closes the region, also after an error.
-func openDaily(ctx context.Context, c config, scale int) (*dailyRegion, error) {
-	fmt.Fprintf(os.Stderr, "bench: %s: creating the estate with %s\n", estateLabel(scale), c.binary)
+func openDaily(ctx context.Context, c config, binary string, scale int) (*dailyRegion, error) {
+	fmt.Fprintf(os.Stderr, "bench: %s: creating the estate with %s\n", estateLabel(scale), binary)
 	c.dir = filepath.Join(c.dir, fmt.Sprintf("scale-%d", scale))
 	c.env = filepath.Join(c.dir, "pinned")
-	if err := initEnvironment(ctx, c.binary, c.env, "--preset", "small"); err != nil {
+	if err := initEnvironment(ctx, binary, c.env, "--preset", "small"); err != nil {
 		return nil, err
 	}
 	if err := writeApplications(c.env, scale); err != nil {
@@ -42,6 +43,7 @@ func openDaily(ctx context.Context, c config, scale int) (*dailyRegion, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.Program = binary
 	r := &dailyRegion{scene: s, config: c, scale: scale}
 	if err := r.up(ctx); err != nil {
 		return r, err

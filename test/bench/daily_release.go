@@ -14,7 +14,8 @@ const helmNamespace = "by-helm"
 // release returns a row in which up, with these flags, and Helm each roll out a new image.
 func release(flags ...string) func(*dailyRegion, context.Context) (trial, error) {
 	return func(r *dailyRegion, ctx context.Context) (trial, error) {
-		env, shop := r.Stage.Env, shopName(0)
+		env := r.Stage.Env
+		shop := shopName(0)
 		upgrade := []string{"upgrade", "shop", filepath.Join(env, "shop"), "--namespace", helmNamespace, "--wait"}
 		install := r.tunnel.sampler(ctx, "helm", slices.Concat(upgrade, []string{"--install", "--create-namespace"})...)
 		if _, err := install(); err != nil {

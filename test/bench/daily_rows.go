@@ -31,6 +31,11 @@ var dailyRows = []dailyRow{
 	{name: "kubectl get nodes", prepare: (*dailyRegion).getNodes, beside: "kubectl"},
 	{name: "release", prepare: release(), beside: "helm upgrade", ofBaseline: 0.5},
 	{name: "release with --add-on", prepare: release("--add-on", shopName(0)), beside: "helm upgrade", ofBeside: 1.5},
+	{name: "apply 2000 ConfigMaps", prepare: (*dailyRegion).applyConfigMaps, beside: "kubectl apply", ofBeside: 0.5},
+	{name: "500 objects leave", prepare: leave(500)},
+	{name: "5000 objects leave", prepare: leave(5000), smaller: "500 objects leave", ofSmaller: 10, memoryMB: 400},
+	{name: "backup create", prepare: (*dailyRegion).createBackup},
+	{name: "restore a namespace", prepare: (*dailyRegion).restoreNamespace},
 }
 
 // chooseRows returns the rows that match, and those that their goals refer to.
