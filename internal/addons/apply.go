@@ -323,7 +323,7 @@ func (r *rollout) await(ctx context.Context, wave []*kube.Object) error {
 		if err := r.rollProxy(ctx, o); err != nil {
 			return err
 		}
-		return r.Insist(ctx, o, "is not ready", r.forStart(), func(ctx context.Context) error { return r.ready(ctx, o) })
+		return r.awaitObject(ctx, o)
 	})
 }
 

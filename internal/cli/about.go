@@ -57,7 +57,7 @@ func completeArgument(cmd *cobra.Command, args []string, _ string) ([]string, co
 		values = inFile(args, func(e *estate.Estate) []string { return slices.Sorted(maps.Keys(e.Secrets.Values)) })
 	case word == "NAME":
 		values = inFile(args, stepNames(blueprint.KindAddOn))
-	case !strings.HasSuffix(word, "ID"):
+	case word != "FIELD" && !strings.HasSuffix(word, "ID"):
 		return nil, cobra.ShellCompDirectiveDefault
 	}
 	return slices.DeleteFunc(values, func(v string) bool { return slices.Contains(args[1:], v) }), cobra.ShellCompDirectiveNoFileComp

@@ -15,7 +15,7 @@ import (
 
 func init() { add("start", (*app).explainCommand) }
 
-func (a *app) explainCommand() *cobra.Command {
+func explainCommand(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use:   "explain [FIELD]",
 		Short: "Describe a field of the estate file, and list the fields below it",

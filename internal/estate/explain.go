@@ -76,9 +76,11 @@ func objectIn(t reflect.Type) (_ reflect.Type, step string) {
 	case reflect.Pointer:
 		t = t.Elem()
 	case reflect.Slice:
-		t, step = t.Elem(), "[]"
+		t = t.Elem()
+		step = "[]"
 	case reflect.Map:
-		t, step = t.Elem(), ".*"
+		t = t.Elem()
+		step = ".*"
 	}
 	if _, scalar := scalars[t]; scalar || t.Kind() != reflect.Struct {
 		return nil, ""

@@ -17,6 +17,7 @@ import (
 	"bastide/internal/outcome/advice"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll/once"
 	"bastide/internal/preflight"
 	"bastide/internal/secrets"
 	"bastide/internal/session"
@@ -86,12 +87,15 @@ func (s Env) preflightInput(v *Survey, p plan.Plan) preflight.Input {
 	return in
 }
 
-// PodRights returns a line for each right that the maintenance pod's API key lacks.
-func (s Env) PodRights(ctx context.Context, v *Survey) []string {
-	if !s.Estate.Maintenance.InCluster {
-		return nil
-	}
-	return preflight.PodRights(ctx, s.preflightInput(v, v.Planned))
+// AskPodRights begins to find the rights that the maintenance pod's API key lacks. The task returns a line for each.
+func (s Env) AskPodRights(ctx context.Context, v *session.Survey) *once.Task[[]string] {
+	in := preflight.Input{Estate: s.Estate, Cloud: v.Cloud, API: s.API(), Key: s.Key}
+	return once.Go(ctx, func(ctx context.Context) []string {
+		if !s.Estate.Maintenance.InCluster {
+			return nil
+		}
+		return preflight.PodRights(ctx, in)
+	})
 }
 
 func (s Env) requireBundle() error {

@@ -15,6 +15,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/run"
+	"bastide/internal/poll/once"
 	"bastide/internal/secrets"
 	"bastide/internal/session"
 	"bastide/internal/store"
@@ -55,9 +56,10 @@ type Converger struct {
 	nodesRemoved   bool     // the next plan only takes them out of the firewalls
 	kept           []string // objects of manifests that the run could not renew
 
-	unchecked []string // checks that the run did without
-	converged bool     // a whole plan was applied
-	followUps []string // what the user has to know about people
+	unchecked    []string // checks that the run did without
+	beyondAddOns bool     // the run has applied a step that is no add-on
+	converged    bool     // a whole plan was applied
+	followUps    []string // what the user has to know about people
 }
 
 // NewConverger returns a Converger, after the checks that need no API call. It returns the Converger even with an
@@ -88,6 +90,13 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 		r.Amend = keepingExpiry(r.Amend)
 	}
 
+	var copies *secrets.Copies
+	listing := once.Go(ctx, func(ctx context.Context) (err error) {
+		copies, err = c.Target.Copies(ctx)
+		return err
+	})
+	defer listing.Stop()
+
 	v, err := c.Target.Look(ctx, r)
 	if err != nil {
 		return nil, err
@@ -102,7 +111,8 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 		c.Records = team.OnlyKeys
 	}
 	v.SkipChecks = c.Skip
-	v.Copies, err = c.Target.Copies(ctx)
+	err = listing.Wait()
+	v.Copies = copies
 	if err != nil {
 		return v, err
 	}
@@ -278,6 +288,9 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 
 // Apply applies a plan, and collects the notes for the result. It does not wait for add-ons or workloads.
 func (c *Converger) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
+	c.beyondAddOns = c.beyondAddOns || slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
+		return a.Op != plan.Keep && a.Step.Kind != blueprint.KindAddOn
+	})
 	err := c.Target.Apply(ctx, v, p, report)
 	c.followUps = append(c.followUps, p.Stale()...) // a run that fails may have changed the data, too
 	if err != nil || v.Cluster == nil {
@@ -303,6 +316,9 @@ func (c *Converger) Settle(ctx context.Context, v *Survey, p plan.Plan, report R
 	defer activity.Begin(ctx, "waiting for add-ons and workloads")()
 	if err := announceLate(ctx, v.Survey, p); err != nil {
 		return err
+	}
+	if !c.beyondAddOns { // each rollout has waited with all nodes present
+		return nil
 	}
 	if err := v.AddOns.Settle(ctx, v.Known); err != nil {
 		return err

@@ -65,15 +65,18 @@ func (c *Converger) Finish(ctx context.Context, runErr error) (Result, error) {
 	})
 
 	unplaced := once.Values(func() ([]workload.Unplaced, error) { return c.Last.Cluster.Drainer.Unplaced(ctx) })
-	if c.Last.Cluster != nil && !c.Last.Locked { // nothing has restarted, so these need not wait for the checks
+	notAwaited := once.Value(func() []string { return c.Last.AddOns.NotAwaited(ctx) })
+	onlyAddOns := c.converged && !c.beyondAddOns
+	if c.Last.Cluster != nil && (!c.Last.Locked || onlyAddOns) { // no node has restarted, so these need not wait
 		go unserved()
+		go notAwaited()
 		go func() { _, _ = unplaced() }()
 	}
 
 	r := Result{Estate: c.Last.Estate.Name, Checks: c.Target.Verify(ctx, c.Last.Survey), Pending: c.Last.Live.Pending}
 	if cluster := c.Last.Cluster; cluster != nil {
 		r.Skipped = slices.Concat(c.kept, c.Last.Held, cluster.Kept(), cluster.Behind(r.Checks, c.Upgrades),
-			c.Last.AddOns.NotAwaited(ctx), c.Broken.Lines())
+			notAwaited(), c.Broken.Lines())
 		r.Skipped = append(r.Skipped, talos.LocalVolumes{Cluster: cluster}.LostLocalLines(ctx)...)
 		r.Pending = append(r.Pending, unserved()...)
 		r.addUnplaced(unplaced())

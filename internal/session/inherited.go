@@ -10,10 +10,12 @@ import (
 // Unmentioned returns what the file takes from its base without a mention, and the estate may not have yet. The
 // commands that cannot refuse such a file leave these things out.
 func Unmentioned(s *Session) []estate.Inherited {
-	if s.Pod() != nil { // up has given it this file
+	all := estate.Unmentioned(s.Estate)
+	// An earlier release applied such files, and the estate then has all of it. The pod's file is from an up.
+	if len(all) == 0 || s.Pod() != nil || s.Memory.FileWasApplied() {
 		return nil
 	}
-	return s.Memory.Unmentioned()
+	return all
 }
 
 // UsesSecret reports whether an add-on gets the value of a secret.

@@ -8,6 +8,7 @@ import (
 
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
+	"bastide/internal/poll/once"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/scaleway/objects"
 
@@ -117,11 +118,22 @@ func (s *Store) anothers(owner string) *outcome.Error {
 // carries it is whole; a run that is killed before is continued by the next.
 func (s *Store) Ensure(ctx context.Context) error {
 	have, err := s.look(ctx)
-	if err == nil && have == absent {
-		have, err = s.create(ctx)
-	}
 	if err != nil {
 		return err
+	}
+	return ensure(ctx, s, have)
+}
+
+// ensure is Ensure for a caller who has just looked at the bucket.
+func ensure(ctx context.Context, s *Store, have state) (err error) {
+	if have == absent {
+		if have, err = s.create(ctx); err != nil {
+			return err
+		}
+	}
+	keepsVersions := once.Values(func() (bool, error) { return Versioning{s}.KeepsVersions(ctx) })
+	if have == whole {
+		go func() { _, _ = keepsVersions() }()
 	}
 	if err := s.shut(ctx); err != nil {
 		return err
@@ -132,7 +144,7 @@ func (s *Store) Ensure(ctx context.Context) error {
 		}
 		return s.o.Created(ctx, s)
 	}
-	if on, err := (Versioning{s}).KeepsVersions(ctx); on || err != nil {
+	if on, err := keepsVersions(); on || err != nil {
 		return err
 	}
 	return Versioning{s}.KeepVersions(ctx)

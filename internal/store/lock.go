@@ -152,14 +152,14 @@ func (s *Store) Busy(ctx context.Context) error {
 // ready makes the bucket and proves the store. A bucket that was made for a store
 // that turns out not to do is taken away again.
 func (s *Store) ready(ctx context.Context) error {
-	there, err := s.Exists(ctx)
+	have, err := s.look(ctx)
 	if err == nil {
-		err = s.Ensure(ctx)
+		err = ensure(ctx, s, have)
 	}
 	if err != nil {
 		return err
 	}
-	if err = s.prove(ctx); err != nil && !there {
+	if err = s.prove(ctx); err != nil && have != whole {
 		if undone := s.Remove(ctx); undone != nil {
 			s.o.Notice(undone.Error())
 		}

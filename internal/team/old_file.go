@@ -15,12 +15,5 @@ func (r record) isOld(e *estate.Estate) bool {
 // FileIsOld reports that for the file of this run. The team may be nil.
 func (t *Layer) FileIsOld() bool { return t != nil && t.Memory.current().isOld(t.Memory.Estate) }
 
-// Unmentioned returns what the file takes from its base without a mention, and the estate may not have yet. An earlier
-// release applied such files, and the estate then has all of it.
-func (m *Memory) Unmentioned() []estate.Inherited {
-	all := estate.Unmentioned(m.Estate)
-	if len(all) == 0 || slices.Contains(m.current().Files, m.Estate.Digest) {
-		return nil
-	}
-	return all
-}
+// FileWasApplied reports whether the estate remembers the file of this run.
+func (m *Memory) FileWasApplied() bool { return slices.Contains(m.current().Files, m.Estate.Digest) }

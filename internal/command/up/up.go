@@ -36,6 +36,7 @@ import (
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll/once"
 	"bastide/internal/scaleway"
 	"bastide/internal/session"
 	"bastide/internal/talos/reach"
@@ -72,6 +73,7 @@ type up struct {
 	undone     error // see outliveUndoneUpgrade
 	cutOff     error // see noteCutOff
 
+	cloudRead   func(*session.Survey)         // optional; is called in each survey, before the nodes are asked
 	systemDisks map[string]blueprint.DiskNote // of the nodes to reinstall
 }
 
@@ -105,12 +107,20 @@ func Run(ctx context.Context, e operation.Env, o Options) (operation.Result, err
 	if len(o.AddOns) > 0 {
 		return u.release(ctx)
 	}
+
+	var podRights *once.Task[[]string] // no step changes them, and IAM needs five calls in a row
+	defer func() { podRights.Stop() }()
+	u.cloudRead = func(v *session.Survey) {
+		if podRights == nil {
+			podRights = e.AskPodRights(ctx, v)
+		}
+	}
 	result, err := c.Finish(ctx, u.run(ctx))
 	if err != nil {
 		return result, err
 	}
 
-	result.Pending = slices.Concat(u.lost.afterwards(ctx, c.Last), result.Pending, e.PodRights(ctx, c.Last))
+	result.Pending = slices.Concat(u.lost.afterwards(ctx, c.Last), result.Pending, podRights.Wait())
 	if !e.Wrote() { // a run that changes something has removed them
 		result.Pending = append(result.Pending, e.OtherCallers(c.Last.Inventory)...)
 	}
@@ -161,8 +171,13 @@ func (u *up) look(ctx context.Context) (*operation.Survey, error) {
 		Checks:  true,
 		Expires: u.expires,
 		Limits:  reach.Limits{Drain: u.Drain, Try: u.Try},
-		Amend:   u.forgetDisks,
-		Warn:    u.warn,
+		Amend: func(v *session.Survey) error {
+			if u.cloudRead != nil {
+				u.cloudRead(v)
+			}
+			return u.forgetDisks(v)
+		},
+		Warn: u.warn,
 	})
 	if err != nil {
 		return nil, err

@@ -58,6 +58,7 @@ func (i *Installer) Facts(ctx context.Context, known plan.Known) profile.Pod {
 		if err == nil { // Observe reports an error for this add-on alone, because the others need no image
 			i.chosen = &c
 			i.beginCheck(ctx, c, known)
+			i.beginRecord(context.WithoutCancel(ctx))
 		}
 	}
 

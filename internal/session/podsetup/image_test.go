@@ -2,6 +2,7 @@ package podsetup
 
 import (
 	"encoding/json"
+	"errors"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -16,6 +17,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/scaleway/api"
+	"bastide/internal/store"
 )
 
 func TestWhoReplacesTheImage(t *testing.T) {
@@ -59,6 +61,7 @@ func TestWhoReplacesTheImage(t *testing.T) {
 			"SCW_ACCESS_KEY": "SCWXXXXXXXXXXXXXXXXX", "SCW_SECRET_KEY": "22222222-2222-4222-8222-222222222222"}
 		connect := func() (*kube.Client, error) { return kube.New(server.URL, &http.Transport{}, time.Hour) }
 		i := &Installer{AddOns: &addons.Layer{Estate: e, Reader: c.reader, API: connect}, Renew: !c.status,
+			Bucket: func() (*store.Store, error) { return nil, errors.ErrUnsupported },
 			API: api.Options{Estate: e, UserAgent: "bastide/" + c.version,
 				LookupEnv: func(name string) (string, bool) { return env[name], env[name] != "" }}}
 		known := plan.Live{Steps: map[string]plan.Observed{

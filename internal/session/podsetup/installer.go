@@ -19,6 +19,7 @@ import (
 	"bastide/internal/outcome/problem"
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
+	"bastide/internal/poll/once"
 	"bastide/internal/scaleway/api"
 	"bastide/internal/store"
 )
@@ -41,9 +42,10 @@ type Installer struct {
 	chosen    *choice // nil until the cluster was asked
 	chooseErr error   // why that failed
 
-	imageAnswer <-chan imageCheck // see beginCheck
-	registryErr error             // why the last such check has failed
-	recordErr   error             // why the pod's record in the bucket could not be read
+	imageAnswer  <-chan imageCheck               // see beginCheck
+	recordAnswer func() (store.PodRecord, error) // see beginRecord
+	registryErr  error                           // why the last such check has failed
+	recordErr    error                           // why the pod's record in the bucket could not be read
 }
 
 // Observe observes all add-ons.
@@ -72,20 +74,19 @@ func (i *Installer) observeWithRecord(ctx context.Context, g *blueprint.Graph, l
 		return i.AddOns.Observe(ctx, g, live)
 	}
 
-	var record store.PodRecord
-	var reading sync.WaitGroup
-	bucket, recordErr := i.Bucket()
-	if recordErr == nil {
-		reading.Go(func() { record, recordErr = readRecord(ctx, bucket) })
-	}
+	i.mu.Lock()
+	i.beginRecord(ctx)
+	awaitRecord := i.recordAnswer
+	i.mu.Unlock()
 
 	out, err := i.AddOns.Observe(ctx, g, live)
 	if err == nil && i.endCheck(ctx) {
 		out, err = i.AddOns.Observe(ctx, g, live)
 	}
 
-	reading.Wait()
+	record, recordErr := awaitRecord()
 	i.mu.Lock()
+	i.recordAnswer = nil
 	i.recordErr = recordErr
 	i.mu.Unlock()
 
@@ -142,10 +143,20 @@ func (i *Installer) Gaps() (gaps problem.Gaps) {
 // patience limits the wait for the bucket or the registry, so that a plan continues while they are down.
 const patience = 10 * time.Second
 
-func readRecord(ctx context.Context, bucket *store.Store) (store.PodRecord, error) {
-	ctx, cancel := context.WithTimeout(ctx, patience)
-	defer cancel()
-	return bucket.PodRecord(ctx)
+// beginRecord reads the pod's record in the background, unless that has begun. The caller holds mu.
+func (i *Installer) beginRecord(ctx context.Context) {
+	if i.recordAnswer != nil || i.AddOns.Reader {
+		return
+	}
+	i.recordAnswer = once.Start(func() (store.PodRecord, error) {
+		bucket, err := i.Bucket()
+		if err != nil {
+			return store.PodRecord{}, err
+		}
+		ctx, cancel := context.WithTimeout(ctx, patience)
+		defer cancel()
+		return bucket.PodRecord(ctx)
+	})
 }
 
 // Apply applies any add-on.
