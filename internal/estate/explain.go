@@ -55,7 +55,7 @@ func explainFields(docs map[string]string, t reflect.Type, prefix, required stri
 			Path:        prefix + f.key,
 			Type:        typeInWords(own.Type),
 			Default:     defaultInWords(f, own.Type, strings.TrimSuffix(stated, "."), required),
-			Description: strings.Join(append([]string{text}, rulesInWords(constraints[name], text)...), " "),
+			Description: strings.Join(append([]string{text}, rulesInWords(name, text)...), " "),
 		}
 
 		if inner, step := objectIn(own.Type); inner != nil {

@@ -20,6 +20,9 @@ func TestExplanationsHaveTheTagsAndConstraints(t *testing.T) {
 		{"store.replica.bucket", "store.replica.bucket", "string", "required in `replica`", "allowed."},
 		{"scaleway.region", "scaleway.region", "string", "required", "`it-mil` or a newer one."},
 		{"dns.ttl", "dns.ttl", "integer", "`300`", "The range is 60 to 604800."},
+		{"pools.count", "pools[].count", "integer", "required", "The range is 0 to 500."},
+		{"pools.maxCount", "pools[].maxCount", "integer", "", "The range is `count` to 500."},
+		{"pools.metal.disk.position", "pools[].metal.disk.position", "integer", "", "The range is 1 to 64."},
 		{"kubernetes.etcd.quota", "kubernetes.etcd.quota", "size", "`2GiB`", "writes a copy."},
 		{"admin.door", "admin.door", "string", "`bastion`", "is the only value."},
 	} {

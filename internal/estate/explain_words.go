@@ -1,6 +1,7 @@
 package estate
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"slices"
@@ -51,10 +52,20 @@ func typeInWords(t reflect.Type) string {
 	return "string"
 }
 
-// rulesInWords returns a sentence for the choices and for each limit in a field's constraints. It leaves out choices
-// that the description already explains.
-func rulesInWords(rules map[string]any, description string) []string {
+// leastInWords has the real lower limit of the fields whose schema accepts 0 only because it equals omitting them.
+var leastInWords = map[string]any{
+	"Pool.MaxCount":                "`count`",
+	"MetalDisk.Position":           1,
+	"LifecycleRule.ExpireDays":     1,
+	"LifecycleRule.OldVersionDays": 1,
+	"LifecycleRule.AbortDays":      1,
+}
+
+// rulesInWords returns a sentence for the choices and for each limit in the constraints of the named field. It leaves
+// out choices that the description already explains.
+func rulesInWords(name, description string) []string {
 	var sentences []string
+	rules := constraints[name]
 	choices, open := choicesOf(rules)
 	unnamed := slices.ContainsFunc(choices, func(c string) bool { return !strings.Contains(description, c) })
 	if unnamed && len(choices) <= mostChoices {
@@ -65,7 +76,8 @@ func rulesInWords(rules map[string]any, description string) []string {
 	}
 
 	if most, bounded := rules["maximum"]; bounded {
-		sentences = append(sentences, fmt.Sprintf("The range is %v to %v.", rules["minimum"], most))
+		least := cmp.Or(leastInWords[name], rules["minimum"])
+		sentences = append(sentences, fmt.Sprintf("The range is %v to %v.", least, most))
 	}
 	if most, bounded := rules["maxLength"]; bounded {
 		sentences = append(sentences, fmt.Sprintf("It has at most %v characters.", most))
