@@ -53,21 +53,40 @@ func (p *Play) NewKey(ctx context.Context, a iam.Application) (*iamapi.APIKey, e
 		return nil, err
 	}
 	rights, with := iamapi.NewAPI(client), scw.WithContext(ctx)
-	app, err := rights.CreateApplication(&iamapi.CreateApplicationRequest{Name: a.Name}, with)
+	app, err := rights.CreateApplication(
+		&iamapi.CreateApplicationRequest{Name: a.Name, Description: a.For, Tags: []string{"bastide"}}, with)
 	if err != nil {
 		return nil, err
 	}
-	var rules []*iamapi.RuleSpecs
-	for _, r := range a.Rules() {
-		rules = append(rules, &iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{a.Project},
-			Condition: r.Condition, Deny: r.Deny})
-	}
-	if _, err := rights.CreatePolicy(&iamapi.CreatePolicyRequest{Name: a.Name, ApplicationID: &app.ID, Rules: rules},
-		with); err != nil {
-		return nil, err
+	for _, policy := range policiesOf(a, app.ID) {
+		if _, err := rights.CreatePolicy(policy, with); err != nil {
+			return nil, err
+		}
 	}
 	return rights.CreateAPIKey(
 		&iamapi.CreateAPIKeyRequest{ApplicationID: &app.ID, DefaultProjectID: &a.Project, Description: a.Name}, with)
+}
+
+// policiesOf returns the policies that the script of bastide iam creates. A deny rule has a policy of its own, because
+// the script does not update the rights in a policy that contains one.
+func policiesOf(a iam.Application, id string) []*iamapi.CreatePolicyRequest {
+	policy := func(name, about string) *iamapi.CreatePolicyRequest {
+		return &iamapi.CreatePolicyRequest{Name: name, Description: about, Tags: []string{"bastide"}, ApplicationID: &id}
+	}
+	grants, denials := policy(a.Name, "rights of "+a.Name), policy(a.Name+"-deny", "denials of "+a.Name)
+	for _, r := range a.Rules() {
+		into := grants
+		if r.Deny {
+			into = denials
+		}
+		into.Rules = append(into.Rules, &iamapi.RuleSpecs{PermissionSetNames: &r.Sets, ProjectIDs: &[]string{a.Project},
+			Condition: r.Condition, Deny: r.Deny})
+	}
+
+	if len(denials.Rules) == 0 {
+		return []*iamapi.CreatePolicyRequest{grants}
+	}
+	return []*iamapi.CreatePolicyRequest{grants, denials}
 }
 
 func (p *Play) giveKey(ctx context.Context, client *scw.Client, a iam.Application) error {
