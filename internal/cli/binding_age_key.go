@@ -14,11 +14,14 @@ import (
 // rehearsal's admin. One shell often serves several estates, so a stranger's key stops only the commands whose
 // credentials outlast them.
 func keepPerson(cmd *cobra.Command, b *rehearsal.Binding, env, given string, notice func(string)) error {
-	if given == "" || given == os.Getenv(rehearsal.AgeKeyVariable) {
+	if given == "" {
 		return nil
 	}
 	if identity, known := b.IdentityFor(env, given, ageKeyText(given)); known {
 		return os.Setenv(rehearsal.AgeKeyVariable, identity)
+	}
+	if given == os.Getenv(rehearsal.AgeKeyVariable) { // nothing has replaced it
+		return nil
 	}
 
 	unknown := "this rehearsal does not recognise the age key in " + rehearsal.AgeKeyVariable

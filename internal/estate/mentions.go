@@ -268,6 +268,9 @@ func UnmentionedWarnings(e *Estate) (lines []string) {
 	for _, p := range e.unmentioned {
 		lines = append(lines, "warning: "+p.Error())
 	}
+	if len(e.inherited) > 0 {
+		lines = append(lines, "this command leaves out the inherited people, hosts and buckets that the estate does not have")
+	}
 	return lines
 }
 

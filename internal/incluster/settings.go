@@ -54,10 +54,13 @@ type Files struct {
 }
 
 // ReadFiles gives the same result in each checkout of a commit, whatever its line ends are.
-func ReadFiles(e *estate.Estate) (Files, error) {
+func ReadFiles(e *estate.Estate, edits ...func(estate.Whole)) (Files, error) {
 	whole, err := estate.ReadWhole(e.File)
 	if err != nil {
 		return Files{}, err
+	}
+	for _, edit := range edits {
+		edit(whole)
 	}
 	own, err := whole.YAML(false)
 	if err != nil {

@@ -149,7 +149,10 @@ func (c *Converger) Propose(title string, v *Survey, part plan.Plan) *Proposal {
 		Question: Question(v.Planned),
 		Show:     func() { c.Target.Show(v) },
 		Check:    func(ctx context.Context) error { return c.Target.Preflight(ctx, v, v.Planned) },
-		Apply:    func(ctx context.Context, report Report) error { return c.Target.Apply(ctx, v, part, report) },
+		Apply: func(ctx context.Context, report Report) error {
+			c.noteScope(part)
+			return c.Target.Apply(ctx, v, part, report)
+		},
 	}
 }
 
@@ -288,9 +291,7 @@ func (c *Converger) ConvergeTo(v *Survey, part plan.Plan) *Proposal {
 
 // Apply applies a plan, and collects the notes for the result. It does not wait for add-ons or workloads.
 func (c *Converger) Apply(ctx context.Context, v *Survey, p plan.Plan, report Report) error {
-	c.beyondAddOns = c.beyondAddOns || slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
-		return a.Op != plan.Keep && a.Step.Kind != blueprint.KindAddOn
-	})
+	c.noteScope(p)
 	err := c.Target.Apply(ctx, v, p, report)
 	c.followUps = append(c.followUps, p.Stale()...) // a run that fails may have changed the data, too
 	if err != nil || v.Cluster == nil {
@@ -302,6 +303,14 @@ func (c *Converger) Apply(ctx context.Context, v *Survey, p plan.Plan, report Re
 	c.kept = append(c.kept, v.Cluster.Kept()...)
 	c.unchecked = append(c.unchecked, talos.Skipped(p, c.Skip)...)
 	return nil
+}
+
+// noteScope remembers that a run may have restarted nodes. Only up applies all its steps through the Converger.
+func (c *Converger) noteScope(p plan.Plan) {
+	isUp := c.Records == team.LowerRetention && !c.Upgrades
+	c.beyondAddOns = c.beyondAddOns || !isUp || slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
+		return a.Op != plan.Keep && a.Step.Kind != blueprint.KindAddOn
+	})
 }
 
 // Settle applies a plan, and waits for the add-ons that came before the nodes, and for the workloads of replaced nodes.

@@ -75,8 +75,10 @@ func (v *Survey) ownersOfNewKey(step blueprint.Step) []estate.Person {
 func (v *Survey) withholdGrants() {
 	// A restore may have to create the database's users again, or the applications would not work.
 	restores := v.Request.Recovery != nil || v.Request.Purpose == session.ForRestore
-	for _, thing := range v.Unset {
-		v.sayWithheld(leftOut(thing))
+	for _, thing := range v.Inherited {
+		if thing.IsSetting() {
+			v.sayWithheld(leftOut(thing))
+		}
 	}
 
 	for i, a := range v.Planned.Actions {
@@ -87,6 +89,9 @@ func (v *Survey) withholdGrants() {
 			continue
 		case handedOut >= 0:
 			what = leftOut(v.Inherited[handedOut])
+			if a.Op == plan.Create && a.Step.ID == blueprint.ID(blueprint.KindAddOn, estate.MaintainName) {
+				what += ", and with it the maintenance pod, so the cluster takes no backups and sends no alerts"
+			}
 		case len(owners) > 0:
 			what = "the SSH key of " + owners[0].Name + " is not registered"
 		case isLogin(a.Step) && !restores && len(v.Estate.OpenLogins()) > 0:

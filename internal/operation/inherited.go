@@ -22,6 +22,10 @@ func (v *Survey) handsOut(a plan.Action, thing estate.Inherited) bool {
 		return isKey && slices.Contains(keys, key.PublicKey) && !v.Team.UsesSSHKey(key.PublicKey)
 	}
 
+	if applies(estate.MaintainName) && a.Op == plan.Update { // it keeps its file; a new pod's lacks these things
+		return true
+	}
+
 	switch thing.Field {
 	case "people.[]":
 		isAdmin := slices.ContainsFunc(e.People, func(p estate.Person) bool { return p.Name == thing.Name && p.Admin() })
@@ -52,9 +56,6 @@ func (v *Survey) handsOut(a plan.Action, thing estate.Inherited) bool {
 		return applies(thing.Name)
 	case "gitops.path":
 		return applies(estate.ArgoCDName)
-	case "maintenance.alerts.alertmanager", "maintenance.alerts.webhook", "maintenance.alerts.heartbeat",
-		"store.replica.bucket":
-		return applies(estate.MaintainName) // the pod gets the file's text
 	case "secrets.values.*.secretManager":
 		return step.Kind == blueprint.KindAddOn && v.UsesSecret(step.Name, thing.Name)
 	}

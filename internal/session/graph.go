@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"bastide/internal/edge"
@@ -35,10 +36,11 @@ func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err err
 
 	e := s.Estate.With(estate.Roster{Placed: inv.Placed(r.Replace), Types: inv.Types(r.Replace), Unlisted: inv.Unlisted,
 		Expires: r.Expires, Fenced: inv.Fenced(), DumpedEngine: inv.DumpedEngine})
-	e = e.Reading(s.Values.Value)
+	inherited := Unmentioned(s)
+	settings := slices.DeleteFunc(slices.Clone(inherited), func(thing estate.Inherited) bool { return !thing.IsSetting() })
+	e = estate.Without(e, settings).Reading(s.Values.Value)
 	e.Kubernetes.Version = cmp.Or(r.Kubernetes, e.Kubernetes.Version)
-	v := &Survey{Estate: e, Request: r, Inventory: inv, Images: s.ImageLayer(e), Inherited: Unmentioned(s)}
-	v.Unset = estate.Unset(e, v.Inherited)
+	v := &Survey{Estate: e, Request: r, Inventory: inv, Images: s.ImageLayer(e), Inherited: inherited}
 	v.lookup = edge.LookupFor(s.Getenv("SCW_API_URL"))
 	v.hostMemory = s.hostMemory
 	v.Simulated = s.Simulated()

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"bastide/internal/estate"
+	"bastide/internal/incluster"
 	"bastide/internal/secretref"
 )
 
@@ -15,7 +16,18 @@ func Unmentioned(s *Session) []estate.Inherited {
 	if len(all) == 0 || s.Pod() != nil || s.Memory.FileWasApplied() {
 		return nil
 	}
+	if s.Memory.MayHaveInherited() { // a repair must not lock out the users of a login that the estate has
+		return slices.DeleteFunc(slices.Clone(all), estate.Inherited.IsSetting)
+	}
 	return all
+}
+
+// PodFiles returns the files for a new maintenance pod, which cannot tell what its file has inherited.
+func PodFiles(s *Session) (incluster.Files, error) {
+	return incluster.ReadFiles(s.Estate, func(file estate.Whole) {
+		file.LeaveOut(Unmentioned(s))
+		file.EncryptNothingTo(s.Vault().Strangers())
+	})
 }
 
 // UsesSecret reports whether an add-on gets the value of a secret.

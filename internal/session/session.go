@@ -185,7 +185,7 @@ func New(e *estate.Estate, c Config) *Session {
 	c.Simulated = cmp.Or(c.Simulated, new(atomic.Bool))
 	s := &Session{Estate: e, config: c, knocks: make(chan struct{}, 1)}
 	s.Memory = &team.Memory{Estate: e, Bucket: s.Store, Readmit: c.Readmit, Notice: s.noticeOnce}
-	s.podFiles = sync.OnceValues(func() (incluster.Files, error) { return incluster.ReadFiles(e) })
+	s.podFiles = sync.OnceValues(func() (incluster.Files, error) { return PodFiles(s) })
 	s.user = sync.OnceValue(s.newUser)
 	s.Values = &values.Reader{Source: s, Estate: e, Learn: s.learn}
 	return s
@@ -217,7 +217,8 @@ func (s *Session) Vault() vault.File {
 		recipients = m.Keyring.WithoutPlugins(recipients)
 	}
 	return vault.File{Path: filepath.Join(s.Estate.Dir, vault.FileName), Recipients: recipients,
-		Team: s.Estate.People, Notice: s.noticeOnce, Recall: s.Memory.Recall, Temporary: s.config.Temporary}
+		Team: s.Estate.People, Unmentioned: estate.UnmentionedKeys(s.Estate),
+		Notice: s.noticeOnce, Recall: s.Memory.Recall, Temporary: s.config.Temporary}
 }
 
 // Bundle decrypts the secrets bundle.

@@ -76,8 +76,7 @@ type Request struct {
 // Survey is what the file asks for, and what exists.
 type Survey struct {
 	Estate    *estate.Estate     // a copy of the file with the roster of this reading
-	Inherited []estate.Inherited // see Unmentioned
-	Unset     []estate.Inherited // those of them that are cleared in Estate
+	Inherited []estate.Inherited // see Unmentioned; Estate lacks the settings among them
 	Request   Request
 	Inventory *scaleway.Inventory
 	Graph     *blueprint.Graph

@@ -51,6 +51,8 @@ type record struct {
 	HomeKeys *homeKeys `json:"homeKeys,omitempty"` // likewise
 	Secrets  *Secrets  `json:"secrets,omitempty"`  // likewise
 	Bastion  *bastion  `json:"bastion,omitempty"`  // likewise
+
+	Mentions bool `json:"mentions,omitempty"` // the last file mentioned all that it inherited; likewise
 }
 
 const (
@@ -243,6 +245,7 @@ func (r record) withFile(e *estate.Estate, run applying) record {
 	}
 	r.Retention = &retention
 	r.Counts = countsOf(e)
+	r.Mentions = len(estate.Unmentioned(e)) == 0
 	if run.scope == LowerRetention { // a person has seen the plan
 		r.Facts = factNames(e)
 	}

@@ -17,3 +17,9 @@ func (t *Layer) FileIsOld() bool { return t != nil && t.Memory.current().isOld(t
 
 // FileWasApplied reports whether the estate remembers the file of this run.
 func (m *Memory) FileWasApplied() bool { return slices.Contains(m.current().Files, m.Estate.Digest) }
+
+// MayHaveInherited reports whether the last file was applied by a release that let it inherit without a mention.
+func (m *Memory) MayHaveInherited() bool {
+	have := m.current()
+	return len(have.Files) > 0 && !have.Mentions
+}

@@ -37,6 +37,8 @@ type File struct {
 	Team   []estate.Person // give names to recipients; optional
 	issued *Issued         // for the note of a person's file
 
+	// Unmentioned are the age keys that the estate file has inherited without a mention; see Strangers.
+	Unmentioned []string
 	// Recall adds what the estate's bucket remembers to the ledger of the bundle's header; optional.
 	Recall func(Ledger) Ledger
 	// Temporary says that the checkout is thrown away, so only a new bundle may be written.

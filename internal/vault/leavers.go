@@ -66,15 +66,17 @@ func (f File) replacing(b *Bundle) File {
 }
 
 // withoutLeavers is for journals and snapshots, which an old file must neither stop nor open to a key that left.
+// It also leaves out strangers.
 func (f File) withoutLeavers() File {
 	ledger := f.Ledger()
 	barred := f.ageKeys().Where(ledger.Bars)
 	if len(barred) > 0 && f.Notice != nil {
 		f.Notice(LeaversError(barred).Error() + "; journals and snapshots are not encrypted to them; " + Pull)
 	}
+	strangers := f.Strangers()
 	isBarred := func(key string) bool {
 		_, is := barred.Find(ShortDigest(strings.TrimSpace(key)))
-		return is
+		return is || slices.Contains(strangers, key)
 	}
 	f.Recipients = slices.DeleteFunc(slices.Clone(f.Recipients), isBarred)
 	f.Team = slices.DeleteFunc(slices.Clone(f.Team), func(p estate.Person) bool { return isBarred(p.AgeKey) })
@@ -101,4 +103,16 @@ func (e LeaversError) Advice() advice.Advice {
 // Refusal is the error of a command that would give the keys their rights back.
 func (e LeaversError) Refusal() error {
 	return outcome.Refuse(e.Error(), "they would get back the rights that an earlier run took away", e.Advice())
+}
+
+// Strangers returns the unmentioned keys that the estate has never let in.
+func (f File) Strangers() []string {
+	if len(f.Unmentioned) == 0 {
+		return nil
+	}
+	ledger := f.Ledger()
+	return slices.DeleteFunc(slices.Clone(f.Unmentioned), func(key string) bool {
+		_, known := ledger.Find(ShortDigest(strings.TrimSpace(key)))
+		return known
+	})
 }

@@ -16,6 +16,9 @@ import (
 // OIDCKubeconfig returns a kubeconfig for all users of the file's identity provider. It has no secret.
 func OIDCKubeconfig(ctx context.Context, s *session.Session) ([]byte, error) {
 	provider := s.Estate.Kubernetes.OIDC
+	if provider != nil && estate.Without(s.Estate, session.Unmentioned(s)).Kubernetes.OIDC == nil {
+		return nil, s.Estate.RefuseUnmentioned()
+	}
 	if provider == nil {
 		return nil, outcome.Refuse("no kubeconfig was written", "the file names no OpenID Connect provider",
 			advice.Sayf("write kubernetes.oidc, and run `%s`", advice.Up()))

@@ -15,13 +15,7 @@ import (
 func receivers(
 	ctx context.Context, s *session.Session, test bool,
 ) (usable []alert.Receiver, unusable []alert.Delivery) {
-	own := estate.Estate{Maintenance: s.Estate.Maintenance}
-	for _, thing := range estate.Unset(&own, session.Unmentioned(s)) {
-		if strings.HasPrefix(thing.Field, "maintenance.") { // its heartbeat would hide the silence of the other estate
-			s.Warn([]string{"warning: the inherited " + thing.Path + " is not used until the file mentions it"})
-		}
-	}
-	m := own.Maintenance
+	m := ownMaintenance(s)
 	add := func(kind string, a estate.Address) {
 		url, err := resolve(ctx, s, a)
 		if err != nil {
@@ -42,6 +36,21 @@ func receivers(
 		add(alert.Heartbeat, m.Alerts.Heartbeat)
 	}
 	return usable, unusable
+}
+
+// ownMaintenance leaves out the receivers that the file has inherited without a mention, because this estate's
+// heartbeat would hide the silence of the other. While the bucket is down, alerts matter more.
+func ownMaintenance(s *session.Session) estate.Maintenance {
+	inherited := session.Unmentioned(s)
+	if len(inherited) == 0 || s.Memory.Unread() != nil {
+		return s.Estate.Maintenance
+	}
+	for _, thing := range inherited {
+		if thing.IsReceiver() {
+			s.Warn([]string{"warning: the inherited " + thing.Path + " is not used until the file mentions it"})
+		}
+	}
+	return estate.Without(s.Estate, inherited).Maintenance
 }
 
 // resolve takes $NAME from the environment, or else from the secret of that name.

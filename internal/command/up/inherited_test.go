@@ -1,8 +1,11 @@
 package up
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -11,6 +14,7 @@ import (
 	"bastide/internal/command/node"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
+	"bastide/internal/session"
 )
 
 func TestARepairHandsOutNothingThatTheBaseHasGained(t *testing.T) {
@@ -67,6 +71,72 @@ func TestARepairUsesNoSettingThatTheBaseHasGained(t *testing.T) {
 		w.Write("prod.yaml", "name: prod")
 		if changes := changesIn(w.plan(Options{})); len(changes) > 0 {
 			w.Errorf("the nodes have got settings of the base: %v", changes)
+		}
+	})
+}
+
+func TestARepairKeepsTheSettingsThatAnEarlierReleaseHasInherited(t *testing.T) {
+	const oidc = "kubernetes: {oidc: {issuer: 'https://login.example.org', clientID: prod}}"
+	withEstate(t, func(w world) {
+		w.RecordHostKey()
+		w.Write("prod.yaml", "{name: prod, "+oidc+"}")
+		w.Patch("{extends: prod.yaml, kubernetes: {oidc: {clientID: prod}}}")
+		w.up(Options{})
+		record, err := w.Bucket().TeamRecord(w.Context())
+		w.Must(err)
+		w.Must(w.Bucket().KeepTeamRecord(w.Context(), bytes.Replace(record, []byte(`,"mentions":true`), nil, 1)))
+
+		file := filepath.Join(w.Dir, estate.FileName)
+		mentioning, err := os.ReadFile(file)
+		w.Must(err)
+		const sameIssuer = "issuer: 'https://login.example.org'"
+		w.Write(estate.FileName, strings.Replace(string(mentioning), "clientID: prod", sameIssuer, 1))
+		result, err := node.Replace(w.Context(), w.Open(), []string{"staging-web-1"}, time.Minute, nil, false)
+		w.Must(err)
+		w.WantNo("is left out", result.Pending...)
+		if v, err := w.Open().Survey(w.Context(), session.Request{}); err != nil || v.Estate.Kubernetes.OIDC == nil {
+			w.Errorf("the login is gone: %v", err)
+		}
+	})
+}
+
+func TestNoBackupIsEncryptedToAnAdminThatTheBaseHasGained(t *testing.T) {
+	withEstate(t, func(w world) {
+		w.RecordHostKey()
+		key, err := age.GenerateX25519Identity()
+		w.Must(err)
+		w.Write("prod.yaml", "{name: prod, maintenance: {alerts: {webhook: 'https://chat.example.org/prod'}}, "+
+			"people: [{name: ada, role: admin, ageKey: "+key.Recipient().String()+"}]}")
+		w.Patch("extends: prod.yaml")
+		_, err = node.Replace(w.Context(), w.Open(), []string{"staging-web-1"}, time.Minute, nil, false)
+		w.Must(err)
+
+		opens := func() bool {
+			s := w.Open()
+			bundle, err := s.Bundle()
+			w.Must(err)
+			var sealed bytes.Buffer
+			snapshot, err := s.Vault().EncryptSnapshot(bundle, &sealed)
+			w.Must(err)
+			w.Must(snapshot.Close())
+			_, err = age.Decrypt(&sealed, key)
+			return err == nil
+		}
+		if opens() {
+			w.Error("ada opens a snapshot")
+		}
+
+		files, err := session.PodFiles(w.Open().Session)
+		w.Must(err)
+		pods, err := estate.Load(w.Write("pod.yaml", files.Estate))
+		w.Must(err)
+		if slices.Contains(pods.Recipients(), key.Recipient().String()) || pods.Maintenance.Alerts.Any() {
+			w.Errorf("a new pod would get:\n%s", files.Estate)
+		}
+
+		w.Patch("people: [{name: ada}]")
+		if !opens() {
+			w.Error("the mention has not let ada in")
 		}
 	})
 }

@@ -4,13 +4,13 @@ import "testing"
 
 func TestCommandsCanBePasted(t *testing.T) {
 	for want, command := range map[string]Command{
-		"bastide up 'my env' --ttl 4h":                   Up("--ttl", "4h"),
-		"bastide kubectl 'my env' get pod 'a b'": Kubectl("get", "pod", "a b"),
-		"bastide secrets set 'my env' ENV":               Bastide("secrets", "set", Env, "ENV"),
-		"bastide iam 'my env' storage | sh":              Bastide("iam", Env, "storage", Pipe, "sh"),
-		"scw instance server reboot a; echo ';' '|'":     Sequence(Command{"scw", "instance", "server", "reboot", "a"}, Command{"echo", ";", "|"}),
-		"bastide restore 'my env' --lost cp-1,cp-2":      Bastide("restore", Env).WithList("--lost", []string{"cp-1", "cp-2"}),
-		"bastide restore 'my env'":                       Bastide("restore", Env).WithList("--lost", nil),
+		"bastide up 'my env' --ttl 4h":               Up("--ttl", "4h"),
+		"bastide kubectl 'my env' get pod 'a b'":     Kubectl("get", "pod", "a b"),
+		"bastide secrets set 'my env' ENV":           Bastide("secrets", "set", Env, "ENV"),
+		"bastide iam 'my env' storage | sh":          Bastide("iam", Env, "storage", Pipe, "sh"),
+		"scw instance server reboot a; echo ';' '|'": Sequence(Command{"scw", "instance", "server", "reboot", "a"}, Command{"echo", ";", "|"}),
+		"bastide restore 'my env' --lost cp-1,cp-2":  Bastide("restore", Env).WithList("--lost", []string{"cp-1", "cp-2"}),
+		"bastide restore 'my env'":                   Bastide("restore", Env).WithList("--lost", nil),
 	} {
 		if got := Fill(command.String(), "'my env'"); got != want {
 			t.Errorf("got %s, want %s", got, want)
