@@ -218,7 +218,8 @@ func (it Item) copyLine(c *Cloud, more string) string {
 // tagsOfCopy are a resource's tags without those that make it the estate's. The rest may be needed to open it.
 func tagsOfCopy(tags []string) []string {
 	return withTags(slices.DeleteFunc(slices.Clone(tags), func(tag string) bool {
-		return strings.HasPrefix(tag, blueprint.TagEstate) || strings.HasPrefix(tag, blueprint.TagStep)
+		return strings.HasPrefix(tag, blueprint.TagEstate) || strings.HasPrefix(tag, blueprint.TagStep) ||
+			strings.HasPrefix(tag, tagLeftBy)
 	}), tagCopy)
 }
 
@@ -278,7 +279,7 @@ func (c retagger) untagCopies(ctx context.Context, original Item) error {
 }
 
 func (c retagger) untag(ctx context.Context, it Item) error {
-	tags := tagsOfCopy(it.tags)
+	tags := tagsOfLeftCopy(c.Cloud, it)
 	if it.Kind == blueprint.KindVolume {
 		return c.retagVolume(ctx, &block.Volume{ID: it.CloudID, Name: it.Name, Zone: c.Zone}, nil, tags)
 	}

@@ -86,6 +86,7 @@ func (f *found) setDatabaseCopiesAside(ctx context.Context, c *Cloud) error {
 	for _, holder := range holdersAmong(c, f.instances) {
 		f.copies.items = append(f.copies.items, holderItem(c, f, holder, chosen))
 	}
+	f.copies.items = append(f.copies.items, leftCopies(c, f)...)
 	return err
 }
 
@@ -125,9 +126,14 @@ func specInNetwork(c *Cloud, f *found, i *rdb.Instance) blueprint.Postgres {
 	return spec
 }
 
-func databaseCopy(c *Cloud, f *found, i, chosen *rdb.Instance) Item {
-	it := Item{Kind: blueprint.KindPostgres, Step: databaseStepOf(c).ID, Name: i.Name, CloudID: i.ID, tags: i.Tags,
+// databaseItem describes an instance that is not the database.
+func databaseItem(c *Cloud, f *found, i *rdb.Instance) Item {
+	return Item{Kind: blueprint.KindPostgres, Step: databaseStepOf(c).ID, Name: i.Name, CloudID: i.ID, tags: i.Tags,
 		Created: orZero(i.CreatedAt), Spec: specInNetwork(c, f, i)}
+}
+
+func databaseCopy(c *Cloud, f *found, i, chosen *rdb.Instance) Item {
+	it := databaseItem(c, f, i)
 	more := ""
 	if public := endpointsOf(i, func(e *rdb.Endpoint) bool { return e.PrivateNetwork == nil }); len(public) > 0 {
 		more += "; it has a public endpoint, " + strings.Join(public, " and ") + ", and may accept the estate's passwords"

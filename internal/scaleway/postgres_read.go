@@ -41,7 +41,7 @@ func (c *Cloud) findPostgres(ctx context.Context, f *found) error {
 	}
 	if c.estate.Services.Postgres == nil && c.markTags() != nil { // otherwise one that lost its mark matters
 		f.instances = slices.DeleteFunc(f.instances, func(i *rdb.Instance) bool {
-			return !c.marked(i.Tags) && !isHolder(i)
+			return !c.marked(i.Tags) && !isHolder(i) && !isLeftBy(c, i)
 		})
 	}
 	for _, i := range f.instances {
