@@ -89,7 +89,7 @@ func (j *judge) addStep(a plan.Action, f *finding, causes ...*finding) *finding 
 	}
 
 	listed := j.add(f, causes...)
-	if listed != f || a.Op == plan.Create {
+	if listed != f || a.Op == plan.Create || a.Reason == scaleway.WhyParked {
 		j.steps[a.Step.ID] = listed
 	}
 	return listed

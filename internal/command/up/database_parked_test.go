@@ -36,6 +36,9 @@ func TestStatusReportsAParkedDatabaseUntilUpHasRun(t *testing.T) {
 		if len(found) == 0 || !isParked(found[0]) {
 			w.Fatalf("want database-parked first, got %+v", found)
 		}
+		for _, p := range found[1:] {
+			w.WantNo("postgres-user/", p.What)
+		}
 		w.Want("it finishes the upgrade, or undoes it", found[0].Advice.Text)
 		w.Want("scw rdb endpoint migrate", found[0].Advice.Text)
 
