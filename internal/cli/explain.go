@@ -13,7 +13,7 @@ import (
 	"bastide/internal/outcome/advice"
 )
 
-func init() { add("start", (*app).explainCommand) }
+func init() { add("start", explainCommand) }
 
 func explainCommand(a *app) *cobra.Command {
 	return &cobra.Command{
