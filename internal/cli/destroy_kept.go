@@ -19,8 +19,14 @@ type keptList struct {
 	items    []destroy.Kept
 }
 
-// name returns the claim of a volume, and otherwise the resource's name at Scaleway.
-func (l keptList) name(it destroy.Item) string { return cmp.Or(l.teardown.ClaimOf(it), it.Name) }
+// name returns the claim of a volume, and otherwise the resource's name at Scaleway. A copy also gets its ID, because
+// it can have the name of a resource that is deleted.
+func (l keptList) name(it destroy.Item) string {
+	if it.Copy {
+		return it.Name + " (" + it.CloudID + ")"
+	}
+	return cmp.Or(l.teardown.ClaimOf(it), it.Name)
+}
 
 // document is the table for programs, in which each row says how to delete it.
 func (l keptList) document() ui.Table {

@@ -208,6 +208,12 @@ func (f *found) copiesAmong(c *Cloud, all []claimant) []claimant {
 	return all
 }
 
+// spareCopy describes a copy that a person is expected to delete. It is empty for all others.
+type spareCopy struct {
+	what   string
+	remove string // the command that deletes it
+}
+
 // copyLine is what plan and status say about a copy.
 func (it Item) copyLine(c *Cloud, more string) string {
 	return fmt.Sprintf("the %s has the tags of %s, but bastide neither uses nor deletes it; it costs %s euros a month%s; "+
@@ -306,7 +312,9 @@ func (c retagger) untag(ctx context.Context, it Item) error {
 // keptCopies lists the copies as a teardown names them.
 func keptCopies(copies []Item) (out []Kept) {
 	for _, it := range copies {
-		out = append(out, Kept{Item: it, Why: "it is a copy of " + it.Step + ", and may have data of its own"})
+		it.Copy = true
+		what := cmp.Or(it.spare.what, "a copy of "+it.Step)
+		out = append(out, Kept{Item: it, Why: "it is " + what + ", and may have data of its own", With: it.spare.remove})
 	}
 	return out
 }

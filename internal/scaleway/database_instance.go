@@ -149,6 +149,7 @@ func databaseCopy(c *Cloud, f *found, i, chosen *rdb.Instance) Item {
 		return it
 	case upgradedFrom(chosen) == i.ID:
 		remove := advice.Command{"scw", "rdb", "instance", "delete", i.ID, "region=" + string(i.Region)}
+		it.spare = spareCopy{what: "the former instance of an upgrade", remove: remove.String()}
 		it.todo = fmt.Sprintf("the %s is the former instance, with %s; it costs %s euros a month%s; when you have "+
 			"checked the upgraded data and taken a restore point, delete it with `%s`", name, i.Engine,
 			price.Monthly(it.Spec).Euros(2), more, remove)

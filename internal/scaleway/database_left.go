@@ -37,10 +37,10 @@ func leftCopies(c *Cloud, f *found) (items []Item) {
 			continue
 		}
 		it := databaseItem(c, f, i)
-		it.todo = fmt.Sprintf("the %s is a copy of a deleted database, with %s; it costs %s euros a month; if you do "+
-			"not need its data, delete it with `%s`; `%s` makes bastide forget it",
-			called(string(it.Kind), it.Name, it.CloudID, it.Zone), i.Engine, price.Monthly(it.Spec).Euros(2),
-			c.removal(it.Kind, it.CloudID, it.Zone).Text, retagger{c}.untagCommand(it))
+		it.spare = spareCopy{what: "a copy of a deleted database", remove: c.removal(it.Kind, it.CloudID, it.Zone).Text}
+		it.todo = fmt.Sprintf("the %s is %s, with %s; it costs %s euros a month; if you do not need its data, delete "+
+			"it with `%s`; `%s` makes bastide forget it", called(string(it.Kind), it.Name, it.CloudID, it.Zone),
+			it.spare.what, i.Engine, price.Monthly(it.Spec).Euros(2), it.spare.remove, retagger{c}.untagCommand(it))
 		items = append(items, it)
 	}
 	return items

@@ -11,6 +11,7 @@ import (
 	"bastide/internal/plan"
 	"bastide/internal/plan/blueprint"
 	"bastide/internal/plan/price"
+	"bastide/internal/scaleway"
 )
 
 // billNow returns what cost shows as the current monthly price, and the state that it has read.
@@ -65,5 +66,20 @@ func TestANewDatabaseLeavesTheFormerInstanceAlone(t *testing.T) {
 	w.follow(advice.Command(strings.Fields(forget)))
 	if _, live := w.billNow(); len(live.Aside) > 0 {
 		t.Errorf("after %s, it still lists %+v", forget, live.Aside)
+	}
+}
+
+func TestEachDestroySaysHowToDeleteTheFormerInstance(t *testing.T) {
+	t.Parallel()
+	w := newUpgradeWorld(t, "{}")
+	w.did(w.upgrade(t.Context()))
+	want := "scw rdb instance delete " + w.old + " region=fr-par"
+	for _, why := range []string{"the former instance", "a copy of a deleted database"} {
+		kept := must(w.cloud().Teardown(w.whole(t.Context()), blueprint.DataClasses))(w).Kept
+		kept = slices.DeleteFunc(kept, func(k scaleway.Kept) bool { return k.Item.CloudID != w.old })
+		if len(kept) != 1 || !kept[0].Item.Copy || kept[0].With != want || !strings.Contains(kept[0].Why, why) {
+			t.Fatalf("want %q and %q, got %+v", why, want, kept)
+		}
+		w.did(w.raze(t.Context(), w.cloud()))
 	}
 }

@@ -43,6 +43,7 @@ type Item struct {
 	Changed time.Time      // only of a gateway
 	Spec    blueprint.Spec // in the blueprint's terms
 	Second  bool           // another thing has the step that it claims: an older one, or of snapshots the one with the right content
+	Copy    bool           // a teardown keeps it as a copy, whose name can be that of its original
 	Doubt   string         // why nothing is made of a snapshot: its content is another one, or not known; empty when it is not doubted
 
 	failed   string        // why it is of no use to anyone: a snapshot whose import failed, a server that was never delivered
@@ -63,6 +64,7 @@ type Item struct {
 	group    NICGroup      // of an interface in the estate's private network
 	applied  string        // of a gateway: see appliedRanges
 	copies   []Item        // see untagCopies
+	spare    spareCopy     // of a copy of a database
 	engine   engineFacts   // of a database instance
 	offers   metalOffers   // of a server of Elastic Metal
 
