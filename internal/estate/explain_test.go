@@ -35,7 +35,7 @@ func TestExplanationsHaveTheTagsAndConstraints(t *testing.T) {
 }
 
 func TestDescriptionsAreSentencesThatFitATable(t *testing.T) {
-	sentences := regexp.MustCompile("^[^|]+\\.$")
+	sentences := regexp.MustCompile(`^[^|]+\.$`)
 	for _, x := range ExplainFile().Descendants() {
 		if !sentences.MatchString(x.Description) {
 			t.Errorf("the comment of %s needs whole sentences without a |, and is %q", x.Path, x.Description)

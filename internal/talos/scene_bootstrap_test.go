@@ -164,7 +164,8 @@ func TestTwoClustersAreNotAdopted(t *testing.T) {
 	s.farm.with("staging-cp-1", func(n *fakeNode) { n.join("a") })
 	s.farm.with("staging-cp-2", func(n *fakeNode) { n.join("b") })
 	s.farm.with("staging-cp-3", func(n *fakeNode) { n.stuck = true })
-	words := []string{"2 etcd clusters: staging-cp-1 (member a0); staging-cp-2 (member a1)", "talosctl ENV -n 172.16.0.5 reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL"}
+	words := []string{"2 etcd clusters: staging-cp-1 (member a0); staging-cp-2 (member a1)",
+		"talosctl ENV -n 172.16.0.5 reset --graceful=false --reboot --system-labels-to-wipe=EPHEMERAL"}
 	s.refuses(s.apply(etcdUp), outcome.Refused, words...)
 	s.refuses(s.apply("etcd-members/staging"), outcome.Refused, words...)
 	live, err := s.observe()

@@ -29,7 +29,8 @@ func TestMessagesNameTheEnvironment(t *testing.T) {
 		if !strings.Contains(err.String(), want+"\n") || !strings.Contains(err.String(), "bastide image prune "+env) || !strings.Contains(err.String(), "`bastide up "+env+"` again") || !strings.Contains(err.String(), "`bastide upgrade "+env+"` again") || !strings.Contains(err.String(), "ENV is a word") {
 			t.Errorf("JSON %v: %s", inJSON, err.String())
 		}
-		if inside := "run `bastide talosctl " + env + " -n 172.16.0.4 dmesg` or `bastide kubectl " + env + " get nodes`"; !strings.Contains(err.String(), inside) {
+		inside := "run `bastide talosctl " + env + " -n 172.16.0.4 dmesg` or `bastide kubectl " + env + " get nodes`"
+		if !strings.Contains(err.String(), inside) {
 			t.Errorf("JSON %v: %s lacks %s", inJSON, err.String(), inside)
 		}
 		if !inJSON {
