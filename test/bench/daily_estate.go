@@ -47,6 +47,9 @@ func writeApplications(env string, scale int) error {
 			return err
 		}
 		objects := fmt.Sprintf(storeWorkload, store) + inertObjects(store, objectsPerStore, kinds)
+		if i == 0 { // version 0.8.0 does not create it
+			objects += "---\n{apiVersion: v1, kind: Namespace, metadata: {name: " + storeNamespace + "}}\n"
+		}
 		if err := writeBeside(env, store, objects); err != nil {
 			return err
 		}
