@@ -11,6 +11,7 @@ import (
 
 	"bastide/internal/command/access"
 	"bastide/internal/outcome"
+	"bastide/internal/outcome/shell"
 )
 
 func init() { add("access", kubectl.command, talosctl.command) }
@@ -40,7 +41,7 @@ func (c client) command(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:                   c.name + " ENV [ARGS...]",
 		Short:                 "Run " + c.name + " against the estate's " + c.target,
-		Long:                  fmt.Sprintf(clientHelp, c.name, c.target),
+		Long:                  fmt.Sprintf(clientHelp, shell.Word(c.name), c.target),
 		Example:               "  " + example + c.examples[0] + "\n  " + example + c.examples[1],
 		Args:                  cobra.MinimumNArgs(1),
 		DisableFlagsInUseLine: true,

@@ -148,6 +148,8 @@ func wayBack(it Item, lower string) advice.Advice {
 	}
 
 	migrate := migrateCommand(it.engine.endpoint, it.engine.former, it.engine.region)
+	restart := advice.Command{"scw", "rdb", "instance", "restart", it.CloudID, "region=" + it.engine.region}
 	return advice.Sayf("%s; going back to the former instance loses everything that was written since the upgrade "+
-		"of %s: to do that, run `%s`, and then this command again", stay, outcome.Time(it.Created), migrate)
+		"of %s: to do that, run `%s`, end the open connections with `%s`, and then run this command again",
+		stay, outcome.Time(it.Created), migrate, restart)
 }

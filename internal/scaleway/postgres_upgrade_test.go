@@ -73,6 +73,12 @@ func TestALowerEngineIsRefusedWithTheWayBack(t *testing.T) {
 
 	// After the way back, a second upgrade must not use the copy of the first.
 	must(w.databases().MigrateEndpoint(&rdb.MigrateEndpointRequest{EndpointID: endpoint, InstanceID: w.old}))(w)
+	if !strings.Contains(a.Remedy.Text, "scw rdb instance restart "+first) {
+		t.Fatalf("the way back leaves the connections open: %s", a.Remedy)
+	}
+	w.rested(first)
+	must(w.databases().RestartInstance(&rdb.RestartInstanceRequest{InstanceID: first}))(w)
+	w.rows.disconnect(first + "/restart")
 	w.wantDatabase(w.old)
 	lostByGoingBack := w.rows.lost(w.old)
 	w.estate.Services.Postgres.Engine = newEngine

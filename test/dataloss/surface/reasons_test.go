@@ -51,7 +51,7 @@ var otherFields = []excuse{
 
 var otherCommands = []excuse{
 	{names: "backup.list cost diff doctor etcd.list export.tofu gitops.password graph history image.check image.list output plan " +
-		"render.* schema secrets.fingerprint secrets.list secrets.show support validate version watch help",
+		"render.* explain schema secrets.fingerprint secrets.list secrets.show support validate version watch help",
 		why: "they only read"},
 	{names: "door kubectl talosctl kubeconfig talosconfig", why: "they give access, and change nothing themselves"},
 	{names: "backup.show node.list", why: "they only read"},
