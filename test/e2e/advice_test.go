@@ -106,6 +106,8 @@ func parseBastide(t *testing.T, args []string) error {
 	}
 	if dash := cmd.ArgsLenAtDash(); dash >= 0 {
 		err = parseLine(t, cmd.Flags().Args()[dash:])
+	} else if name := cmd.Name(); (name == "kubectl" || name == "talosctl") && cmd.Flags().NArg() > 1 {
+		err = parseLine(t, advice.Command{name}.With(cmd.Flags().Args()[1:]...))
 	}
 	return errors.Join(err, cmd.ValidateArgs(cmd.Flags().Args()))
 }
