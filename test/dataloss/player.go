@@ -284,6 +284,8 @@ func (p *Player) restoreArgs(step script.Step) []string {
 		args = append(args, "--from", "replica")
 	case step.Option("point") == "" && words[1] == "cluster":
 		return append(args, "--point", "latest")
+	case step.Option("point") == "" && words[1] == "etcd":
+		return append(args, "--snapshot", "latest")
 	case step.Option("point") == "":
 		return args
 	}

@@ -38,7 +38,7 @@ var laterOperations = []laterOperation{
 	{"grow", "controlPlane: {count: 3", "controlPlane: {count: 5", "up ENV --yes"},
 	{"shrink", "controlPlane: {count: 5", "controlPlane: {count: 3", "up ENV --yes"},
 	{"snapshot", "", "", "etcd snapshot ENV"},
-	{"restore", "", "", "restore ENV --confirm staging"},
+	{"restore", "", "", "restore ENV --snapshot latest --confirm staging"},
 }
 
 // Operations of a running estate are killed at their first change again and again until they succeed.

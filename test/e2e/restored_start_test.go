@@ -57,7 +57,7 @@ func TestARestoredClusterStartsRight(t *testing.T) {
 			t.Errorf("the old key seems to come back:\n%s", question)
 		}
 		restore := []string{"restore", p.Stage.Env, "--confirm", e.Name}
-		killAtBootstrap(t, restore)
+		killAtBootstrap(t, append(restore, "--snapshot", "latest"))
 		run(t, `until k get nodes; do sleep 1; done`)
 		play(t, p, 0, restore...)
 		run(t, `k wait volumeattachment --all --for 'jsonpath={.status.attached}=true' --timeout -1s

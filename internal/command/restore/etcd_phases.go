@@ -60,10 +60,26 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 	if r.source == nil && !canUseMember {
 		return nil, r.noData()
 	}
+	if err := r.refuseUnaskedRollback(); err != nil {
+		return nil, err
+	}
 	if err := r.refuseUnreadAddOns(v); err != nil {
 		return nil, err
 	}
 	return nil, r.target.Restorable(v, r.source)
+}
+
+// refuseUnaskedRollback keeps --confirm from rolling back a working cluster, unless the user has named the data. The
+// same command rescues a cluster, and this one might have recovered just before the run.
+func (r *restore) refuseUnaskedRollback() error {
+	if !r.given.Confirmed || r.goal != goBack || r.Named() || r.committed() {
+		return nil
+	}
+
+	return outcome.Refuse("nothing was restored",
+		"the cluster works, so --confirm would roll it back to an etcd snapshot that you have not named",
+		advice.Sayf("if you expected an outage, see `%s`; to roll all Kubernetes objects back, add --snapshot latest",
+			advice.Bastide("status", advice.Env)))
 }
 
 // noData returns the refusal for a restore that has found no etcd snapshot.

@@ -83,6 +83,7 @@ func (m *model) run(command string) error {
 		if slices.Contains(words, "--hold-add-ons=false") {
 			o.HoldAddOns = new(false)
 		}
+		o.normalise()
 		return runPhases(context.Background(), c, m, o)
 	case verb == "logs" || verb == "tag":
 	case verb == "bastide etcd defrag":

@@ -71,7 +71,6 @@ type restore struct {
 	agreed    bool     // the user has answered the confirmation prompt
 	etcdSaved bool     // the current data of the etcd members is saved
 	resets    int
-	undo      string // the snapshot in which this run first saved the current data
 
 	mismatchErr, readBackErr error // see Target.ReadBack
 }
@@ -177,10 +176,6 @@ func (r *restore) finish(ctx context.Context, began time.Time) (err error) {
 	}
 
 	result.TookMS = time.Since(began).Milliseconds()
-	rolledBackUnasked := r.given.Confirmed && !r.rescues() && !r.Named()
-	if r.undo != "" && rolledBackUnasked {
-		r.User.Notice(unaskedWarning(r.undo))
-	}
 	r.Restored(result)
 
 	// The entry outlasts the snapshot, so that the next command takes one if this run is interrupted.

@@ -147,6 +147,42 @@ func TestANodeThatWorksIsNotLost(t *testing.T) {
 	}
 }
 
+// A script that means to rescue the cluster might start just after the cluster has recovered.
+func TestConfirmRollsAWorkingClusterBackOnlyToNamedData(t *testing.T) {
+	working := newWorld([]string{"running", "running", "running"}, 0, 3)
+
+	m := &model{world: working}
+	err := m.run("bastide restore ENV --confirm e")
+	if outcome.CodeOf(err) != outcome.Refused || m.world != working || len(m.kills) > 0 {
+		t.Fatalf("%v: %+v", err, m.world)
+	}
+	wantWords(t, err.Error(), "the cluster works", "add --snapshot latest")
+
+	for _, flags := range []string{"", "--confirm e --snapshot latest", "--confirm e --snapshot 0"} {
+		m = &model{world: working}
+		if err := m.run("bastide restore ENV " + flags); err != nil || m.committed != 3 {
+			t.Errorf("with %q: %v, revision %d", flags, err, m.committed)
+		}
+	}
+
+	for i, killed := range m.kills {
+		if !killed.record().Cluster.Exists() {
+			continue
+		}
+		for _, flags := range []string{"", "--continue", "--snapshot latest"} {
+			next := &model{world: killed}
+			if err := next.run("bastide restore ENV --confirm e " + flags); err != nil || next.committed != 3 {
+				t.Errorf("with %q after change %d: %v, revision %d", flags, i, err, next.committed)
+			}
+		}
+	}
+
+	m = &model{world: newWorld([]string{"running", "gone", "gone"}, 0, 3)}
+	if err := m.run("bastide restore ENV --confirm e"); err != nil || m.committed != 4 {
+		t.Errorf("a rescue: %v, revision %d", err, m.committed)
+	}
+}
+
 // up begins an empty cluster in place of snapshots only if the user says so.
 func TestAnEmptyClusterNeedsItsFlag(t *testing.T) {
 	m := &model{world: newWorld([]string{"gone"}, 0, 3)}

@@ -187,7 +187,6 @@ func (r *restore) saveSnapshot(ctx context.Context, d *Data, by string) error {
 	}
 	r.User.Notice(fmt.Sprintf("saved the current data of %s as the snapshot %s", d.Name, snap.ID))
 
-	r.undo = cmp.Or(r.undo, snap.ID)
 	d.ID = snap.ID
 	d.Name = snap.ID
 	r.newest = snap.Taken

@@ -39,10 +39,3 @@ func bucketWarning(ctx context.Context, s *session.Session) []string {
 	}
 	return nil
 }
-
-// unaskedWarning returns the warning for a script that might have meant to rescue a cluster which had recovered by
-// itself.
-func unaskedWarning(undo string) string {
-	return advice.Sayf("warning: the cluster was working, and --confirm took it back to a snapshot; "+
-		"if you did not want that, run `%s`", advice.Bastide("restore", advice.Env, "--snapshot", undo)).Text
-}

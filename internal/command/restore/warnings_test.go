@@ -2,8 +2,6 @@ package restore
 
 import (
 	"fmt"
-	"regexp"
-	"strings"
 	"testing"
 
 	"bastide/internal/command/restore/syncpause"
@@ -43,27 +41,6 @@ func TestARestoreNamesABucketWithoutItsProtection(t *testing.T) {
 	must(t, err)
 	must(t, ofUp.Apply(ctx))
 	wantWords(t, fmt.Sprint(bucketWarning(ctx, s)), "[]")
-}
-
-func TestConfirmOnAWorkingClusterNamesItsUndo(t *testing.T) {
-	for _, c := range []struct {
-		others, flags string
-		warns         bool
-	}{{"running", "--confirm e", true}, {"running", "", false}, {"running", "--confirm e --snapshot 0", false}, {"gone", "--confirm e", false}} {
-		m := &model{world: newWorld([]string{"running", c.others, c.others}, 0, 3)}
-		before := m.committed
-		must(t, m.run("bastide restore ENV "+c.flags))
-		undo := regexp.MustCompile("was working.*`(.*)`").FindStringSubmatch(strings.Join(m.said, "\n"))
-		if (undo != nil) != c.warns {
-			t.Fatalf("%+v: %q", c, m.said)
-		}
-		if c.warns {
-			m = &model{world: m.world}
-			if err := m.run(undo[1]); err != nil || m.committed != before {
-				t.Errorf("%v: revision %d, want %d", err, m.committed, before)
-			}
-		}
-	}
 }
 
 func TestACopyNamesLabelsAndTaintsThatWereSetByHand(t *testing.T) {

@@ -21,7 +21,7 @@ var ClusterChanges = []Change{
 	{Name: "taint", Revert: true, Patch: "pools: [{name: other, count: 1, type: PLAY2-MICRO}, " +
 		"{name: web, count: 2, type: PLAY2-MICRO, labels: {a: b}, taints: [{key: a, value: b, effect: NoExecute}]}]"},
 	{Name: "server-type", Patch: "pools: [{name: web, count: 2, type: PLAY2-NANO, disk: {size: 30GB, iops: 15000}}]"},
-	{Name: "restore-etcd", Commands: []string{"etcd snapshot ENV", "restore ENV --confirm staging"}},
+	{Name: "restore-etcd", Commands: []string{"etcd snapshot ENV", "restore ENV --snapshot latest --confirm staging"}},
 	{Name: "restore-point", Commands: []string{"backup create ENV", "restore ENV --point latest --confirm staging"}},
 	{Name: "upgrade", Patch: "talos: {version: v1.13.6}", Commands: []string{"upgrade ENV --yes"}},
 	{Name: "rollback", Patch: "talos: {version: v1.13.5}", Commands: []string{"node rollback ENV staging-web-2 --yes"}},
