@@ -17,10 +17,10 @@ import (
 // AuditPatchName stands for the name of a file in messages about the patch of AuditPatch.
 const AuditPatchName = "kubernetes.apiServer.auditWebhook"
 
-// auditWebhookFile is the kubeconfig with which the API server reaches the audit webhook. It is in the audit log's
+// AuditWebhookFile is the kubeconfig with which the API server reaches the audit webhook. It is in the audit log's
 // folder, because Talos creates files only in /var, mounts no other folder of /var into the API server, and has no
 // extraVolumes in the API server's document of 1.14. Only the API server and root can enter that folder.
-const auditWebhookFile = constants.KubernetesAuditLogDir + "/.webhook/kubeconfig"
+const AuditWebhookFile = constants.KubernetesAuditLogDir + "/.webhook/kubeconfig"
 
 // The flags that AuditPatch sets. In the mode batch, no request waits for the receiver.
 const (
@@ -57,9 +57,9 @@ func (e *Estate) AuditPatch() ([]byte, error) {
 	}
 	return json.Marshal(object{
 		"machine": object{
-			"files": []object{{"op": "create", "path": auditWebhookFile, "permissions": 0o644, "content": string(kubeconfig)}},
+			"files": []object{{"op": "create", "path": AuditWebhookFile, "permissions": 0o644, "content": string(kubeconfig)}},
 		},
-		"cluster": object{"apiServer": object{"extraArgs": object{auditFileFlag: auditWebhookFile, auditModeFlag: "batch"}}},
+		"cluster": object{"apiServer": object{"extraArgs": object{auditFileFlag: AuditWebhookFile, auditModeFlag: "batch"}}},
 	})
 }
 

@@ -14,6 +14,15 @@ type Inherited struct {
 	Name  string // of the item or secret that it is or belongs to; otherwise its value
 }
 
+// The fields of the settings; see IsSetting.
+const (
+	OIDCField         = "kubernetes.oidc.clientID"
+	AuditWebhookField = "kubernetes.apiServer.auditWebhook.url"
+	AlertmanagerField = "maintenance.alerts.alertmanager"
+	WebhookField      = "maintenance.alerts.webhook"
+	HeartbeatField    = "maintenance.alerts.heartbeat"
+)
+
 func (u unmentioned) inherited() Inherited {
 	thing := Inherited{Field: u.path, Path: u.place(), Name: u.node.Value}
 	if i := slices.IndexFunc(u.steps, func(s step) bool { return s.isItem }); i >= 0 {
@@ -43,15 +52,15 @@ func Without(e *Estate, things []Inherited) *Estate {
 	rest := *e
 	for _, thing := range things {
 		switch thing.Field {
-		case "kubernetes.oidc.clientID":
+		case OIDCField:
 			rest.Kubernetes.OIDC = nil
-		case "kubernetes.apiServer.auditWebhook.url":
+		case AuditWebhookField:
 			rest.Kubernetes.APIServer.AuditWebhook = nil
-		case "maintenance.alerts.alertmanager":
+		case AlertmanagerField:
 			rest.Maintenance.Alerts.Alertmanager = ""
-		case "maintenance.alerts.webhook":
+		case WebhookField:
 			rest.Maintenance.Alerts.Webhook = ""
-		case "maintenance.alerts.heartbeat":
+		case HeartbeatField:
 			rest.Maintenance.Alerts.Heartbeat = ""
 		}
 	}

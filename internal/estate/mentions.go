@@ -48,11 +48,11 @@ var personalFields = []personal{
 	{"addons.manifests.[].kustomization", "an overlay is written for one environment", false},
 	{"gitops.path", sameApplications, false},
 	{"store.replica.bucket", "one key reaches the copies of both estates", false},
-	{"kubernetes.oidc.clientID", "the same tokens are valid in both clusters", false},
-	{"kubernetes.apiServer.auditWebhook.url", sameReceiver, false},
-	{"maintenance.alerts.alertmanager", sameReceiver, false},
-	{"maintenance.alerts.webhook", sameReceiver, false},
-	{"maintenance.alerts.heartbeat", sameReceiver, false},
+	{OIDCField, "the same tokens are valid in both clusters", false},
+	{AuditWebhookField, sameReceiver, false},
+	{AlertmanagerField, sameReceiver, false},
+	{WebhookField, sameReceiver, false},
+	{HeartbeatField, sameReceiver, false},
 	{"secrets.values.*.secretManager", "both estates read the same secret", false},
 }
 

@@ -39,6 +39,7 @@ func (s *Session) Around(inv *scaleway.Inventory, r Request) (_ *Survey, err err
 	inherited := Unmentioned(s)
 	settings := slices.DeleteFunc(slices.Clone(inherited), func(thing estate.Inherited) bool { return !thing.IsSetting() })
 	e = estate.Without(e, settings).Reading(s.Values.Value)
+	e.Kubernetes.OIDC = cmp.Or(s.inUse.oidc.Load(), e.Kubernetes.OIDC)
 	e.Kubernetes.Version = cmp.Or(r.Kubernetes, e.Kubernetes.Version)
 	v := &Survey{Estate: e, Request: r, Inventory: inv, Images: s.ImageLayer(e), Inherited: inherited}
 	v.lookup = edge.LookupFor(s.Getenv("SCW_API_URL"))

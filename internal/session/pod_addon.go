@@ -40,7 +40,7 @@ func (s *Session) podFacts(ctx context.Context, i *podsetup.Installer, known pla
 	}
 
 	if s.Estate.PodFileError() == nil { // otherwise the restore leaves the pod out
-		pod.Files, err = s.podFiles()
+		pod.Files, err = (*s.podFiles.Load())()
 	}
 	if repairs := i.AddOns.Partial != nil || i.AddOns.ForNodes != nil; repairs && err != nil {
 		s.partial.LoseKey(estate.MaintainName, err) // that leaves the pod out too

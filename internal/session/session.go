@@ -122,9 +122,10 @@ type Session struct {
 	reading sync.Map     // a lock for each of keys, while it is read
 	merging sync.RWMutex // a layer's observations into a survey, while add-ons are read ahead
 
+	inUse    inUse
 	silences talos.Silences
-	partial  addons.Partial                  // what a restore could not read
-	podFiles func() (incluster.Files, error) // read once, so that a run applies what it has shown
+	partial  addons.Partial                                  // what a restore could not read
+	podFiles atomic.Pointer[func() (incluster.Files, error)] // read once, so that a run applies what it has shown
 
 	endsRestore atomic.Bool // see Session.EndsRestore
 
@@ -185,7 +186,7 @@ func New(e *estate.Estate, c Config) *Session {
 	c.Simulated = cmp.Or(c.Simulated, new(atomic.Bool))
 	s := &Session{Estate: e, config: c, knocks: make(chan struct{}, 1)}
 	s.Memory = &team.Memory{Estate: e, Bucket: s.Store, Readmit: c.Readmit, Notice: s.noticeOnce}
-	s.podFiles = sync.OnceValues(func() (incluster.Files, error) { return PodFiles(s) })
+	forgetPodFiles(s)
 	s.user = sync.OnceValue(s.newUser)
 	s.Values = &values.Reader{Source: s, Estate: e, Learn: s.learn}
 	return s

@@ -76,7 +76,7 @@ type Request struct {
 // Survey is what the file asks for, and what exists.
 type Survey struct {
 	Estate    *estate.Estate     // a copy of the file with the roster of this reading
-	Inherited []estate.Inherited // see Unmentioned; Estate lacks the settings among them
+	Inherited []estate.Inherited // see Unmentioned; Estate has the running settings in their place
 	Request   Request
 	Inventory *scaleway.Inventory
 	Graph     *blueprint.Graph

@@ -9,8 +9,8 @@ import (
 	"bastide/internal/poll/once"
 )
 
-// errRestart ends an attempt that has found an earlier Kubernetes than that of the file. The next one's request names
-// that version, so there is no third.
+// errRestart ends an attempt that has found an earlier Kubernetes than that of the file, or an inherited setting that
+// it has left out. The next attempt begins with that knowledge, so no reason comes twice.
 var errRestart = errors.New("the survey has to start again")
 
 // Survey reads the cloud and, if there are nodes, the cluster. It changes nothing, except that under the
@@ -104,6 +104,9 @@ func (a *surveyAttempt) readNodes(ctx context.Context) error {
 	err := s.surveyCluster(ctx, v)
 	if running := runningKubernetes(v); err == nil && running != "" {
 		a.request.Kubernetes = running
+		return errRestart
+	}
+	if err == nil && learnSettings(s, v) {
 		return errRestart
 	}
 

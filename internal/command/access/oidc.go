@@ -16,7 +16,8 @@ import (
 // OIDCKubeconfig returns a kubeconfig for all users of the file's identity provider. It has no secret.
 func OIDCKubeconfig(ctx context.Context, s *session.Session) ([]byte, error) {
 	provider := s.Estate.Kubernetes.OIDC
-	if provider != nil && estate.Without(s.Estate, session.Unmentioned(s)).Kubernetes.OIDC == nil {
+	leftOut := provider != nil && estate.Without(s.Estate, session.Unmentioned(s)).Kubernetes.OIDC == nil
+	if leftOut && !s.Memory.MayHaveInherited() {
 		return nil, s.Estate.RefuseUnmentioned()
 	}
 	if provider == nil {

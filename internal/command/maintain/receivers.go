@@ -3,6 +3,7 @@ package maintain
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	"bastide/internal/alert"
@@ -38,13 +39,12 @@ func receivers(
 	return usable, unusable
 }
 
-// ownMaintenance leaves out the receivers that the file has inherited without a mention, because this estate's
-// heartbeat would hide the silence of the other. While the bucket is down, alerts matter more.
+// ownMaintenance leaves out the receivers that the file has inherited without a mention. In doubt, an alert goes out.
+// A heartbeat never does, because it would hide the silence of the other estate.
 func ownMaintenance(s *session.Session) estate.Maintenance {
-	inherited := session.Unmentioned(s)
-	if len(inherited) == 0 || s.Memory.Unread() != nil {
-		return s.Estate.Maintenance
-	}
+	inherited := slices.DeleteFunc(session.Unmentioned(s), func(thing estate.Inherited) bool {
+		return thing.Field != estate.HeartbeatField && s.Memory.MayHaveInherited()
+	})
 	for _, thing := range inherited {
 		if thing.IsReceiver() {
 			s.Warn([]string{"warning: the inherited " + thing.Path + " is not used until the file mentions it"})

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
@@ -75,29 +74,43 @@ func TestARepairUsesNoSettingThatTheBaseHasGained(t *testing.T) {
 	})
 }
 
-func TestARepairKeepsTheSettingsThatAnEarlierReleaseHasInherited(t *testing.T) {
-	const oidc = "kubernetes: {oidc: {issuer: 'https://login.example.org', clientID: prod}}"
-	withEstate(t, func(w world) {
-		w.RecordHostKey()
-		w.Write("prod.yaml", "{name: prod, "+oidc+"}")
-		w.Patch("{extends: prod.yaml, kubernetes: {oidc: {clientID: prod}}}")
-		w.up(Options{})
-		record, err := w.Bucket().TeamRecord(w.Context())
-		w.Must(err)
-		w.Must(w.Bucket().KeepTeamRecord(w.Context(), bytes.Replace(record, []byte(`,"mentions":true`), nil, 1)))
+func TestARepairKeepsTheSettingsThatTheControlPlaneHas(t *testing.T) {
+	settings := func(client, receiver string) string {
+		return "kubernetes: {oidc: {issuer: 'https://login.example.org', clientID: " + client + "}, " +
+			"apiServer: {auditWebhook: {url: 'https://audit.example.org/" + receiver + "'}}}"
+	}
+	for _, version := range []string{"v1.13.5", "v1.14.1"} {
+		t.Run(version, func(t *testing.T) {
+			withFile(t, func(w world) {
+				w.Write("prod.yaml", "name: prod")
+				w.Patch("extends: prod.yaml")
+				silent, err := os.ReadFile(filepath.Join(w.Dir, estate.FileName))
+				w.Must(err)
+				w.Patch(settings("first", "first")) // an earlier release would have inherited them
+				w.up(Options{})
+				w.RecordHostKey()
 
-		file := filepath.Join(w.Dir, estate.FileName)
-		mentioning, err := os.ReadFile(file)
-		w.Must(err)
-		const sameIssuer = "issuer: 'https://login.example.org'"
-		w.Write(estate.FileName, strings.Replace(string(mentioning), "clientID: prod", sameIssuer, 1))
-		result, err := node.Replace(w.Context(), w.Open(), []string{"staging-web-1"}, time.Minute, nil, false)
-		w.Must(err)
-		w.WantNo("is left out", result.Pending...)
-		if v, err := w.Open().Survey(w.Context(), session.Request{}); err != nil || v.Estate.Kubernetes.OIDC == nil {
-			w.Errorf("the login is gone: %v", err)
-		}
-	})
+				w.Write(estate.FileName, string(silent))
+				w.Write("prod.yaml", "{name: prod, "+settings("first", "second")+"}")
+				v, err := w.Open().Survey(w.Context(), session.Request{})
+				w.Must(err)
+				if k := v.Estate.Kubernetes; len(v.Inherited) != 1 || k.OIDC == nil || k.APIServer.AuditWebhook != nil {
+					w.Errorf("it leaves out %v, and has %v and %v", v.Inherited, k.OIDC, k.APIServer.AuditWebhook)
+				}
+
+				w.Write("prod.yaml", "{name: prod, "+settings("second", "first")+"}")
+				result, err := node.Replace(w.Context(), w.Open(), []string{"staging-web-1"}, time.Minute, nil, false)
+				w.Must(err)
+				w.Want("the inherited kubernetes.oidc.clientID is left out", result.Pending...)
+				w.WantNo("auditWebhook", result.Pending...)
+
+				w.Patch(settings("first", "first"))
+				if changes := changesIn(w.plan(Options{})); len(changes) > 0 {
+					w.Errorf("the repair has changed the settings: %v", changes)
+				}
+			}, "talos: {version: "+version+"}")
+		})
+	}
 }
 
 func TestNoBackupIsEncryptedToAnAdminThatTheBaseHasGained(t *testing.T) {
