@@ -63,19 +63,26 @@ func (t *Layer) grantSSH() {
 	}
 }
 
-// grantBindings names the people who get a binding although their file of credentials stays. An old checkout has that
-// file in its old form too.
+// grantBindings names the people who get a binding or a group although their file of credentials stays. An old checkout
+// has that file in its old form too.
 func (t *Layer) grantBindings() {
 	step := blueprint.ID(blueprint.KindAddOn, estate.PeopleName)
 	addOn, installed := t.live.Steps[step]
 	if t.live.Unreachable[step] != "" {
 		return
 	}
+	if spec, _ := addOn.Spec.(blueprint.AddOn); spec.Objects == 0 && spec.Old > 0 && addOn.Broken == "" {
+		installed = false // it has only objects that left the file, and then no line names the missing ones
+	}
 	var names []string
 	for _, p := range t.Estate.Members() {
 		gains := !installed && (p.Role != "" || len(p.Groups) > 0)
 		for _, l := range addOn.Detail.Of(plan.ObjectMissing) {
 			gains = gains || strings.Contains(l.Object.Name, rbac.PersonPrefix+p.Name+":")
+		}
+		for _, l := range addOn.Detail.Of(plan.ObjectChanged) { // this role lists the person's groups
+			gains = gains || (l.Object.Name == rbac.PersonPrefix+p.Name && strings.HasPrefix(l.Field.Path, "rules") &&
+				l.Field.To != "")
 		}
 		if gains && t.live.Stakes[blueprint.ID(blueprint.KindCredentials, p.Name)].Grant == "" {
 			names = append(names, p.Name)
