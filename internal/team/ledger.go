@@ -149,6 +149,9 @@ func (t *Layer) Notes(differs bool) (notes []string) {
 	return notes
 }
 
+// FileIsOld reports whether the file of this run was applied once, and another one after it.
+func (m *Memory) FileIsOld() bool { return m.current().isOld(m.Estate) }
+
 // refuseUnchecked refuses to give rights while the bucket's memory may exist and cannot be read.
 func (t *Layer) refuseUnchecked(p plan.Plan) error {
 	if t.Restoring || len(p.Grants()) == 0 {

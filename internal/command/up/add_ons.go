@@ -34,7 +34,7 @@ func (u *up) release(ctx context.Context) (operation.Result, error) {
 		askForName(p)
 		return p, nil
 	}
-	err := operation.Run(ctx, c.Target, c.User, u.look, c.Approval(u.Approved), propose)
+	err := u.runPhases(ctx, propose)
 	return c.FinishAddOns(ctx, u.AddOns, err)
 }
 

@@ -62,6 +62,7 @@ func (p planner) survey(ctx context.Context, request session.Request) (*operatio
 
 	v.RefusesOpenNodes = true
 	v.Planned = keepLocalData(v.WithDeletions(v.Planned, p.DeleteData...), p.DeleteData)
+	showLostLogins(v.Planned)
 	if len(p.AddOns) > 0 {
 		err := cmp.Or(refuseDuringRestore(awaitRestores, p.onlyPlans), narrowToAddOns(v, p.AddOns))
 		lost.addTo(ctx, v)

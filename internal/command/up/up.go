@@ -144,8 +144,8 @@ func (u *up) run(ctx context.Context) error {
 	}
 
 	u.revocation = revocation{converger: c, session: u.session}
-	err := operation.Run(ctx, c.Target, c.User, u.look, c.Approval(o.Approved), u.revocation.propose,
-		c.RepairAccess, u.reattach, u.startMachines, u.clearLostZones, u.converge)
+	err := u.runPhases(ctx, u.revocation.propose, c.RepairAccess, u.reattach, u.startMachines, u.clearLostZones,
+		u.converge)
 	if err != nil && !errors.Is(err, operation.ErrDryRun) {
 		u.revocation.warn()
 	}
