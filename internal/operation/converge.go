@@ -46,6 +46,7 @@ type Converger struct {
 	Permit     func(plan.Plan) error // refuses what the command's options do not allow
 	NewCluster bool                  // a new cluster can begin although there are etcd snapshots of an earlier cluster
 	Skip       []string              // checks that the user does not want
+	IsUp       bool                  // the command is up, which asks about changes that are rarely meant
 	Upgrades   bool                  // the command brings the nodes to the file's versions
 	Records    team.Scope            // what the estate remembers of the file; team.FirstFile by default
 
@@ -106,8 +107,9 @@ func (c *Converger) Look(ctx context.Context, r session.Request) (*Survey, error
 	}
 
 	c.Last = v
-	v.withholdGrants()
-	if len(v.Inherited) > 0 { // only a part of this file is applied
+	regrants := !c.IsUp && v.Team.FileIsOld() && len(v.Planned.Grants()) > 0
+	v.withholdGrants(c.IsUp)
+	if len(v.Inherited) > 0 || regrants { // only a part of this file is applied
 		c.Records = team.OnlyKeys
 	}
 	v.SkipChecks = c.Skip
@@ -307,8 +309,7 @@ func (c *Converger) Apply(ctx context.Context, v *Survey, p plan.Plan, report Re
 
 // noteScope remembers that a run may have restarted nodes. Only up applies all its steps through the Converger.
 func (c *Converger) noteScope(p plan.Plan) {
-	isUp := c.Records == team.LowerRetention && !c.Upgrades
-	c.beyondAddOns = c.beyondAddOns || !isUp || slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
+	c.beyondAddOns = c.beyondAddOns || !c.IsUp || slices.ContainsFunc(p.Actions, func(a plan.Action) bool {
 		return a.Op != plan.Keep && a.Step.Kind != blueprint.KindAddOn
 	})
 }

@@ -71,10 +71,15 @@ func (v *Survey) ownersOfNewKey(step blueprint.Step) []estate.Person {
 	return v.Estate.UnacknowledgedOwners(want.PublicKey)
 }
 
-// withholdGrants takes what refuseGrants refuses out of the plan, and says so.
-func (v *Survey) withholdGrants() {
+// withholdGrants takes what refuseGrants refuses out of the plan, and says so. Unless the command asks about them, as up
+// does, it also takes out the rights that an old file gives back, and the loss of an application's database.
+func (v *Survey) withholdGrants(asks bool) {
 	// A restore may have to create the database's users again, or the applications would not work.
 	restores := v.Request.Recovery != nil || v.Request.Purpose == session.ForRestore
+	unasked := !asks && !restores
+	losesDatabase := slices.ContainsFunc(v.Planned.Actions, func(a plan.Action) bool {
+		return len(SecretsLosingDatabase(a)) > 0
+	})
 	for _, thing := range v.Inherited {
 		if thing.IsSetting() {
 			v.sayWithheld(leftOut(thing))
@@ -94,7 +99,9 @@ func (v *Survey) withholdGrants() {
 			}
 		case len(owners) > 0:
 			what = "the SSH key of " + owners[0].Name + " is not registered"
-		case isLogin(a.Step) && !restores && len(v.Estate.OpenLogins()) > 0:
+		case unasked && a.Grant != "" && v.Team.FileIsOld():
+			what = "this file is older than the one that was applied last, so it does not give " + a.Grant
+		case isLogin(a.Step) && ((!restores && len(v.Estate.OpenLogins()) > 0) || (unasked && losesDatabase)):
 			what = "the database's users and their Secrets are left as they are"
 		default:
 			continue
@@ -108,7 +115,7 @@ func (v *Survey) withholdGrants() {
 func leftOut(thing estate.Inherited) string { return "the inherited " + thing.Path + " is left out" }
 
 func (v *Survey) sayWithheld(what string) {
-	line := advice.Sayf("%s; `%s` says what the file lacks", what, advice.Bastide("plan", advice.Env)).Text
+	line := advice.Sayf("%s; `%s` says more", what, advice.Bastide("plan", advice.Env)).Text
 	if !slices.Contains(v.Live.Pending, line) {
 		v.Live.Pending = append(slices.Clip(v.Live.Pending), line)
 		v.Planned.Pending = append(slices.Clip(v.Planned.Pending), line)
@@ -118,4 +125,17 @@ func (v *Survey) sayWithheld(what string) {
 // isLogin is true for all users and their Secrets, because a new password must reach both or neither.
 func isLogin(step blueprint.Step) bool {
 	return step.Kind == blueprint.KindPostgresUser || (step.Kind == blueprint.KindAddOn && step.Name == estate.LoginsName)
+}
+
+// SecretsLosingDatabase names the Secrets of database users whose database a step removes or changes.
+func SecretsLosingDatabase(a plan.Action) (secrets []string) {
+	if a.Op == plan.Keep || a.Step.ID != blueprint.ID(blueprint.KindAddOn, estate.LoginsName) {
+		return nil
+	}
+	for _, l := range a.Detail.Of(plan.ObjectChanged) {
+		if l.Field.Path == "data.PGDATABASE" && l.Field.From != "" {
+			secrets = append(secrets, l.Object.Namespace+"/"+l.Object.Name)
+		}
+	}
+	return secrets
 }

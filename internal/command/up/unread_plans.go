@@ -5,13 +5,11 @@ import (
 	"slices"
 	"strings"
 
-	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
 	"bastide/internal/outcome/advice"
 	"bastide/internal/outcome/shell"
 	"bastide/internal/plan"
-	"bastide/internal/plan/blueprint"
 )
 
 // Some changes are rarely meant, so somebody has to read the plan: --yes does not confirm them. The estate's name does,
@@ -21,6 +19,7 @@ type phase = operation.Phase[*operation.Survey]
 
 // runPhases is operation.Run for up.
 func (u *up) runPhases(ctx context.Context, phases ...phase) error {
+	u.IsUp = true
 	user := &carefulUser{User: u.User}
 	all := []phase{u.Approval(u.Approved)}
 	for _, propose := range phases {
@@ -88,7 +87,7 @@ func (u *up) regrantDoubts(p plan.Plan) []doubt {
 
 func loginDoubts(p plan.Plan) []doubt {
 	for _, a := range p.Actions {
-		if secrets := secretsLosingDatabase(a); len(secrets) > 0 {
+		if secrets := operation.SecretsLosingDatabase(a); len(secrets) > 0 {
 			return []doubt{{"PGDATABASE and DATABASE_URL are removed or changed in " + strings.Join(secrets, ", ") +
 				", so pods lose their database when they restart",
 				advice.Say("to keep them, limit each of these users to its present database with " +
@@ -98,23 +97,10 @@ func loginDoubts(p plan.Plan) []doubt {
 	return nil
 }
 
-// secretsLosingDatabase names the Secrets of database users whose database a step removes or changes.
-func secretsLosingDatabase(a plan.Action) (secrets []string) {
-	if a.Op == plan.Keep || a.Step.ID != blueprint.ID(blueprint.KindAddOn, estate.LoginsName) {
-		return nil
-	}
-	for _, l := range a.Detail.Of(plan.ObjectChanged) {
-		if l.Field.Path == "data.PGDATABASE" && l.Field.From != "" {
-			secrets = append(secrets, l.Object.Namespace+"/"+l.Object.Name)
-		}
-	}
-	return secrets
-}
-
 // showLostLogins puts those Secrets into the summary of a plan.
 func showLostLogins(p plan.Plan) {
 	for i, a := range p.Actions {
-		lost := plan.Outage("the present PGDATABASE and DATABASE_URL of", secretsLosingDatabase(a))
+		lost := plan.Outage("the present PGDATABASE and DATABASE_URL of", operation.SecretsLosingDatabase(a))
 		p.Actions[i].Losses = append(slices.Clip(a.Losses), lost.Losses...)
 	}
 }

@@ -7,9 +7,11 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"filippo.io/age"
 
+	"bastide/internal/command/node"
 	"bastide/internal/estate"
 	"bastide/internal/operation"
 	"bastide/internal/outcome"
@@ -68,6 +70,10 @@ func TestAnOldFileGivesNoRoleBackUnlessThePlanWasRead(t *testing.T) {
 			w.WantError(w.upWithYes(o), outcome.Refused, "gives rights in Kubernetes to ada")
 			wantReader(false)
 		}
+		result, err := node.Replace(w.Context(), w.Open(), []string{"staging-web-1"}, time.Minute, nil, false)
+		w.Must(err)
+		w.Want("so it does not give rights in Kubernetes to ada", result.Pending...)
+		wantReader(false)
 
 		w.Must(w.upWithYes(Options{Approved: w.plan(Options{}).ID()}))
 		wantReader(true)
@@ -104,6 +110,9 @@ func TestASecretLosesItsDatabaseOnlyIfThePlanWasRead(t *testing.T) {
 		w.Patch(withUsers(app + ", privileges: {acme: all}}"))
 		w.Want("DATABASE_URL of default/postgres-app", changesIn(w.plan(Options{}))...)
 		w.WantError(w.upWithYes(Options{}), outcome.Refused, "`privileges: {DATABASE: all}`")
+		w.RecordHostKey()
+		_, err := node.Replace(w.Context(), w.Open(), []string{"staging-web-1"}, time.Minute, nil, false)
+		w.Must(err)
 		wantDatabase("app")
 
 		w.Patch(withUsers(app + ", privileges: {app: all}}"))
