@@ -3,10 +3,13 @@ package talos
 import (
 	"context"
 	"fmt"
+	"net/netip"
 	"slices"
 
 	"github.com/siderolabs/talos/pkg/machinery/resources/k8s"
+	core "k8s.io/api/core/v1"
 
+	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/talos/reach"
 )
@@ -39,6 +42,35 @@ func (c *Cluster) Importable(ctx context.Context) error {
 		if _, ok := c.Reach.Node(k.Name); !ok {
 			return outcome.Refuse("the file lacks the node "+k.Name, "bastide manages all nodes of a cluster", fmt.Sprintf(add, "a pool"))
 		}
+	}
+	if len(configured) == 0 {
+		return nil
+	}
+	return checkPodRange(ctx, &c.Reach, c.estate.Network.Pods.Prefix)
+}
+
+// checkPodRange refuses a network plug-in with a range of its own, such as Cilium's default pool. The firewall that the
+// first up brings would take its pods for strangers.
+func checkPodRange(ctx context.Context, r *reach.Client, podRange netip.Prefix) error {
+	api, err := r.Kubernetes()
+	if err != nil {
+		return err
+	}
+	defer api.Close()
+	pods, err := api.List[core.Pod](ctx)
+	if err != nil {
+		return outcome.CannotTell("could not read the cluster's pods", "", "run the command again").Because(err)
+	}
+
+	for _, p := range pods {
+		address, _ := netip.ParseAddr(p.Status.PodIP) // a pod that waits has none
+		if !address.Is4() || p.Spec.HostNetwork || kube.Finished(p) || podRange.Contains(address) {
+			continue
+		}
+		return outcome.Refuse(
+			fmt.Sprintf("the pod %s/%s has the address %s, outside network.pods, %s", p.Namespace, p.Name, address, podRange),
+			"behind bastide's firewall, such pods would lose DNS and their node's ports",
+			"first let the network plug-in use that range, as Cilium does with ipam.mode=kubernetes, and restart the pods")
 	}
 	return nil
 }

@@ -11,6 +11,9 @@ import (
 // ConfigName is the name of the ConfigMap from which Cilium's programs read their settings.
 const ConfigName = "cilium-config"
 
+// HostSocketsOnly is its key for the chart's socketLB.hostNamespaceOnly.
+const HostSocketsOnly = "bpf-lb-sock-hostns-only"
+
 // lasting is a setting whose change cuts off running pods, or changes what protects them.
 type lasting struct {
 	key, unset string // in the ConfigMap, and what Cilium assumes without it
@@ -56,6 +59,17 @@ var ownSettings = []lasting{
 	{"custom-cni-conf", "false", "cni.customConf"},
 	{"devices", "", "devices"},
 	{"mtu", "0", "MTU"},
+	{"enable-envoy-config", "false", "envoyConfig.enabled"},
+	{"bpf-lb-mode", "snat", "loadBalancer.mode"},
+	{"bpf-lb-external-clusterip", "false", "bpf.lbExternalClusterIP"},
+
+	// A map of another size is created again, without its connections.
+	{"bpf-map-dynamic-size-ratio", "0.0025", "bpf.mapDynamicSizeRatio"},
+	{"bpf-ct-global-tcp-max", "", "bpf.ctTcpMax"},
+	{"bpf-ct-global-any-max", "", "bpf.ctAnyMax"},
+	{"bpf-nat-global-max", "", "bpf.natMax"},
+	{"bpf-policy-map-max", "16384", "bpf.policyMapMax"},
+	{"bpf-lb-map-max", "65536", "bpf.lbMapMax"},
 }
 
 // ValuesToKeep compares the ConfigMap of a running Cilium with a rendered one. It returns the values of the chart that
