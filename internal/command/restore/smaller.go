@@ -5,7 +5,7 @@ import "bastide/internal/outcome/advice"
 // offerSmaller names the restores that replace less. The shortest command takes all Kubernetes objects back, which is
 // seldom what the user of a working cluster wants.
 func (r *restore) offerSmaller() {
-	chosen := r.Confirmed || r.Named() || r.earlier.Exists()
+	chosen := r.Named() || r.earlier.Exists()
 	if chosen || r.goal != goBack || r.committed() {
 		return
 	}

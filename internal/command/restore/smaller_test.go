@@ -11,7 +11,7 @@ func TestABareRestoreOfAWorkingClusterOffersSmallerOnes(t *testing.T) {
 		kinds  []string
 		flags  string
 		offers int
-	}{{working, "", 1}, {working, " --confirm staging", 0}, {working, " --snapshot 0", 0}, {broken, "", 0}} {
+	}{{working, "", 1}, {working, " --snapshot 0", 0}, {broken, "", 0}} {
 		m := &model{world: newWorld(c.kinds, 0, 3)}
 		if err := m.run("bastide restore ENV" + c.flags); err != nil || m.result.Snapshot == "" {
 			t.Fatalf("%v%s: nothing was restored: %v", c.kinds, c.flags, err)
