@@ -41,7 +41,8 @@ func (s *Destroyer) keep(ctx context.Context, d *Teardown, f fetched) (LastSnaps
 		s.saved.File = path
 		last.Restore = advice.Bastide("restore", advice.Env, "--file", path).String()
 	}
-	if id, err := s.toBucket(ctx, d, f); err != nil {
+	id, first, err := s.toBucket(ctx, d, f)
+	if err != nil {
 		s.noteMissingCopy(ctx, "the estate's bucket, where restore looks by default", err)
 	} else if id != "" {
 		last.Bucket = d.bucket
@@ -64,7 +65,40 @@ func (s *Destroyer) keep(ctx context.Context, d *Teardown, f fetched) (LastSnaps
 	if inFile != nil {
 		s.noteMissingCopy(ctx, "the folder "+s.Estate.Dir, inFile)
 	}
+	if first.ID != "" {
+		last.Restore = s.wayBackAfterRepeat(f, first, last.Restore)
+	}
 	return last, nil
+}
+
+// wayBackAfterRepeat returns the command that brings the cluster back if an earlier destroy has saved it too, and tells
+// the user the other one. The first snapshot is preferred only if that run has begun to delete Services and claims.
+func (s *Destroyer) wayBackAfterRepeat(f fetched, first store.Snapshot, fromThisRun string) string {
+	const what = "an earlier destroy may have deleted Services and claims"
+	fromFirst := advice.Bastide("restore", advice.Env, "--snapshot", first.ID).String()
+
+	if !f.mayBeVacated() {
+		s.Notice(fmt.Sprintf("%s; `%s` brings back the data from before", what, fromFirst))
+		return fromThisRun
+	}
+	s.Notice(fmt.Sprintf("%s, so the way back is its snapshot %s; for what was written since, run `%s` instead",
+		what, first.ID, fromThisRun))
+	return fromFirst
+}
+
+// destroyRecord is the key of the ConfigMap that addons.Layer.Vacate writes before it deletes anything. up removes it
+// if the user keeps the cluster.
+const destroyRecord = "configmaps/kube-system/bastide-destroy"
+
+// mayBeVacated reports whether the snapshot contains that record, or cannot be searched for it.
+func (f fetched) mayBeVacated() bool {
+	keys, err := backup.KeysOf(f.keys)
+	if err != nil {
+		return true
+	}
+
+	found, unreadable, err := snapshot.Objects(f.database, keys, func(key string) bool { return key == destroyRecord })
+	return err != nil || len(found)+len(unreadable) > 0
 }
 
 // keepOfPredecessor gives the file a name that no restore takes for the successor's newest data. The file is required,
@@ -93,24 +127,23 @@ func (s *Destroyer) noteMissingCopy(ctx context.Context, place string, err error
 
 // toBucket saves the snapshot in the estate's bucket, and returns its ID. A bucket without snapshots gets none,
 // because destroy would have to keep it for this one. Then the ID is empty. No older snapshot is deleted.
-func (s *Destroyer) toBucket(ctx context.Context, d *Teardown, f fetched) (string, error) {
+// first is the snapshot of an earlier destroy, if the bucket ends with those. It is set even if the upload fails.
+func (s *Destroyer) toBucket(ctx context.Context, d *Teardown, f fetched) (id string, first store.Snapshot, _ error) {
 	if !d.Stored || d.takesStore() {
-		return "", nil
+		return "", first, nil
 	}
 	bucket, err := s.Store()
 	if err != nil {
-		return "", err
+		return "", first, err
 	}
 	all, err := snapshotsIn(ctx, bucket)
 	if err != nil || len(all) == 0 {
-		return "", err
+		return "", first, err
 	}
-	if first, repeated := store.FirstOfDestroy(all); repeated {
-		s.Notice(fmt.Sprintf("an earlier destroy may have deleted Services and claims; `%s` brings back the data from before",
-			advice.Bastide("restore", advice.Env, "--snapshot", first.ID)))
-	}
+
+	first, _ = store.FirstOfDestroy(all)
 	snap, err := backup.In(f.keys, bucket).Save(ctx, f.database, f.taken, store.TakenByDestroy)
-	return snap.ID, err
+	return snap.ID, first, err
 }
 
 // toReplica copies the snapshot, and returns its ID there. The ID is empty if no replica stays.

@@ -51,7 +51,7 @@ func (r *restore) choose(ctx context.Context) error {
 	if len(all) > 0 {
 		r.newest = all[len(all)-1].Taken
 	}
-	r.noteRepeatedDestroy(all)
+	r.firstOfDestroy, _ = store.FirstOfDestroy(all)
 
 	if r.ID != "" {
 		return r.useSnapshot(ctx, r.ID)

@@ -2,7 +2,6 @@ package restore
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -36,22 +35,32 @@ func (r *restore) refuseOlderThanFile(v *session.Survey) error {
 			advice.Sayf("run `%s`", fromFile))
 	}
 
-	older := advice.Bastide("restore", advice.Env, "--snapshot", r.source.ID)
-	if r.FromReplica() {
-		older = older.With("--from", r.From)
-	}
 	return outcome.Refuse("nothing was restored",
 		"destroy left "+file+", which is newer than the bucket's snapshot "+r.source.ID,
-		advice.Sayf("run `%s`; to go back to the older data, run `%s`", fromFile, older))
+		advice.Sayf("run `%s`; to go back to the older data, run `%s`", fromFile, r.commandFor(r.source.ID)))
 }
 
-// noteRepeatedDestroy names the etcd snapshot from the first run of destroy, if the newest one is from a later run.
-func (r *restore) noteRepeatedDestroy(all []store.Snapshot) {
-	first, found := store.FirstOfDestroy(all)
-	if found && !r.Named() && first.Taken.Before(r.newest) {
-		r.User.Notice(fmt.Sprintf("destroy ran more than once, so the newest snapshot may lack Services and claims; "+
-			"for the data from before its first run, add --snapshot %s", first.ID))
+// refuseRepeatedDestroy stops a restore that names no etcd snapshot, if its source is from a later run of destroy. The
+// user has to choose, because each of the two snapshots might contain data that the other lacks.
+func (r *restore) refuseRepeatedDestroy() error {
+	first := r.firstOfDestroy
+	if r.Named() || r.agreed || r.committed() || first.ID == "" || !r.source.Time.After(first.Taken) {
+		return nil
 	}
+
+	return outcome.Refuse("nothing was restored",
+		"destroy ran more than once, so the snapshot "+r.source.ID+" may lack Services and claims that it had deleted",
+		advice.Sayf("for the data from before its first run, run `%s`; for what was written since, run `%s`",
+			r.commandFor(first.ID), r.commandFor(r.source.ID)))
+}
+
+// commandFor returns the command that restores an etcd snapshot from the store that this restore reads.
+func (r *restore) commandFor(id string) advice.Command {
+	command := advice.Bastide("restore", advice.Env, "--snapshot", id)
+	if r.FromReplica() {
+		return command.With("--from", r.From)
+	}
+	return command
 }
 
 // keepEarlierRestores switches to the etcd snapshot that a restore of a namespace or of claims took at its end, if that

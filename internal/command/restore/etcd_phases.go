@@ -56,9 +56,13 @@ func (r *restore) refuse(ctx context.Context, v *operation.Survey) (*operation.P
 		}
 	}
 
-	canUseMember := r.rescues() && mayHaveData
-	if r.source == nil && !canUseMember {
-		return nil, r.noData()
+	if canUseMember := r.rescues() && mayHaveData; !canUseMember {
+		if r.source == nil {
+			return nil, r.noData()
+		}
+		if err := r.refuseRepeatedDestroy(); err != nil {
+			return nil, err
+		}
 	}
 	if err := r.refuseUnaskedRollback(); err != nil {
 		return nil, err

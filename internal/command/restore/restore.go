@@ -15,6 +15,7 @@ import (
 	"bastide/internal/backup"
 	"bastide/internal/command/restore/syncpause"
 	"bastide/internal/operation"
+	"bastide/internal/store"
 )
 
 // Options are the flags for a restore of the cluster, or of a database.
@@ -64,6 +65,8 @@ type restore struct {
 	source      *Data     // the data with which etcd starts; nil while there is none
 	snapshotErr error     // why the newest snapshot is not the source
 	newest      time.Time // when the newest etcd snapshot was taken
+
+	firstOfDestroy store.Snapshot // see store.FirstOfDestroy; without an ID if there is none
 
 	goal      goal
 	etcd      etcdState
