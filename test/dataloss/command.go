@@ -282,6 +282,7 @@ func (p *Player) describeRestore(args []string, o output, r ledger.Restore) ledg
 	}
 	r.LacksKeys = len(p.deletedKeys) > 0 && len(o.missingKeys()) > 0
 	r.Obstructed = p.isObstructed(o)
+	r.Ambiguous = o.exit == 3 && strings.Contains(o.text, "because a restore has gone back to")
 	r.Asked = pointIn(args)
 	r.Chosen = !r.Advised && !r.LastSnapshot && (has("--point") || has("--volume") || r.OnlyEtcd)
 	r.UndoPoint = pointIn(strings.Fields(done.Undo))

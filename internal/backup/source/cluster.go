@@ -28,6 +28,9 @@ func (c Catalog) Cluster(r Request, begun bool) (Backup, error) {
 	if !b.in(place) {
 		return b, c.missing(r, do)
 	}
+	if restored := c.restoredInstead(b); restored != "" && !r.named() && r.Before.IsZero() {
+		return b, c.refuseAbandoned(r, b, restored)
+	}
 	rest, lost := b.rest(place)
 	lostVolume := len(rest.Volumes) < len(b.Volumes)
 	if b.hasEtcd(place) && (len(lost) == 0 || r.Partial || (begun && !lostVolume && place == Local)) {
@@ -42,6 +45,26 @@ func (c Catalog) Cluster(r Request, begun bool) (Backup, error) {
 	}
 	found := b.local.Problem()
 	return b, outcome.Refuse(notRestored+", because "+found.What, found.Why, b.local.Repair().Or(do))
+}
+
+// restoredInstead returns the older point to which the last restore has gone back, if that has abandoned a backup.
+func (c Catalog) restoredInstead(b Backup) (id string) {
+	all := c.backups()
+	last := slices.IndexFunc(all, Backup.undo)
+	if last >= 0 && all[last].Undoes.Point < b.ID && b.ID <= all[last].ID { // IDs sort by time
+		return all[last].Undoes.Point
+	}
+	return ""
+}
+
+// refuseAbandoned lets the user choose between the latest backup, and the older point that they have preferred before.
+func (c Catalog) refuseAbandoned(r Request, latest Backup, restored string) error {
+	older := c.Until(restored).alternative(r, Backup{ID: restored}, nil, Backup.whole)
+	newer := command(nil, latest.ID, r.place(), r.Rebuild)
+
+	return outcome.Refuse(notRestored,
+		"the latest restore point, "+latest.ID+", may contain the damage, because a restore has gone back to "+restored,
+		older.And(advice.Sayf("to use the latest one anyway, run `%s`", newer)))
 }
 
 func (b Backup) partial() bool {
@@ -91,10 +114,8 @@ func (b Backup) rest(place State) (rest Backup, lost []string) {
 // backup up to its time that no restore has gone back over. It is nil if there is none.
 func (c Catalog) Beside(snapshot time.Time) advice.Command {
 	r := Request{Before: snapshot}
-	restored := "" // the last restore has gone back to this point
 	for _, b := range c.backups() {
-		restored = cmp.Or(restored, b.Undoes.Point)
-		if restored != "" && b.ID > restored { // IDs sort by time
+		if c.restoredInstead(b) != "" {
 			continue
 		}
 

@@ -116,7 +116,7 @@ func TestAnUndoAndWhatItsRestoreAbandonedCountOnlyByName(t *testing.T) {
 	c := catalogOf(recordOf(1, volume), recordOf(2, volume), undo)
 	restored := volume
 	restored.VolumeID = "from-day1"
-	cluster, _ := c.Cluster(Request{}, false)
+	cluster, _ := c.Cluster(Request{Before: undo.Taken}, false)
 	database, _ := c.Database(Request{Before: undo.Taken.Add(-25 * time.Hour)}, "app")
 	copied, _ := c.ToCopy("")
 	have := []string{cluster.ID, database.ID, copied.ID, c.Claim(Request{}, restored).Backup.ID,
@@ -126,6 +126,42 @@ func TestAnUndoAndWhatItsRestoreAbandonedCountOnlyByName(t *testing.T) {
 	}
 	if d := catalogOf(undo).Claim(Request{Partial: true}, volume); d.State != Gone || !strings.Contains(d.Lack(d.Why), "--point day3") {
 		t.Errorf("with only an undo, the claim gets %+v", d)
+	}
+}
+
+func TestTheLatestPointIsRefusedIfARestoreHasAbandonedIt(t *testing.T) {
+	undo := func(day int, of string) store.Point {
+		p := recordOf(day, volume)
+		p.Undoes.Point = of
+		return p
+	}
+	good, damaged := recordOf(1, volume), recordOf(2, volume)
+
+	c := catalogOf(good, damaged, undo(3, "day1"))
+	c.Copies = []store.PointCopy{copyOf(damaged, "")}
+	for r, newer := range map[*Request]string{{Point: "latest"}: "day2`", {Replica: true}: "day2 --from replica`"} {
+		_, err := c.Cluster(*r, false)
+		said := fmt.Sprint(err)
+		if !strings.Contains(said, "--point day1`") || !strings.Contains(said, "--point "+newer) {
+			t.Errorf("%+v: %v", *r, err)
+		}
+	}
+	if b, err := c.Cluster(Request{Point: "day2"}, false); err != nil || b.ID != "day2" {
+		t.Errorf("by name: %s, %v", b.ID, err)
+	}
+
+	for name, row := range map[string]struct {
+		since []store.Point
+		want  string
+	}{
+		"the latest was restored": {[]store.Point{undo(3, "day2")}, "day2"},
+		"the restore was undone":  {[]store.Point{undo(3, "day1"), undo(4, "day3")}, "day2"},
+		"a point was taken since": {[]store.Point{undo(3, "day1"), recordOf(4, volume)}, "day4"},
+	} {
+		c := catalogOf(append([]store.Point{good, damaged}, row.since...)...)
+		if b, err := c.Cluster(Request{}, false); err != nil || b.ID != row.want {
+			t.Errorf("%s: %s, %v", name, b.ID, err)
+		}
 	}
 }
 

@@ -115,8 +115,8 @@ func (c *Catalog) Choose(
 	return b, err
 }
 
-// NewerThan returns the latest restore point if it is newer than the restored one. It remains what --point latest, the
-// next off-site copy and a rebuild use. A restore does not take a new one, because that could prune the good one.
+// NewerThan returns the latest restore point if it is newer than the restored one. It remains what the next off-site
+// copy and a rebuild use. A restore does not take a new one, because that could prune the good one.
 func (c *Catalog) NewerThan(restored string) string {
 	if latest, _ := c.Latest(); latest.ID > restored { // IDs sort by time
 		return latest.ID

@@ -25,6 +25,7 @@ type Restore struct {
 	Typo        bool // the manifests cannot be parsed
 	LacksKeys   bool // the user has deleted API keys, and the refusal says how to create them
 	Obstructed  bool // the error says how to catch up with a change in the console
+	Ambiguous   bool // the refusal names two points, because an earlier restore has abandoned the latest
 
 	LastSnapshot bool // its source is the file that destroy has just printed
 
@@ -90,6 +91,7 @@ func (l *Ledger) judgeFailure(c Command) error {
 	case c.Exit == 3 && c.File.Stale, c.Exit == 3 && p.announced && !p.fits(c.File):
 	case r.Typo && (c.refused() || r.Rescue): // ChangeRule and RescueRule judge these
 	case r.LacksKeys, r.Obstructed: // the player follows that advice, and the next run has to pass
+	case r.Ambiguous && r.Asked == "": // the user has to name one
 	case r.IsResume && c.refused(): // its restore has ended
 	case r.IsUndo:
 		return UndoRule.Broken("it ends with %d", c.Exit)
