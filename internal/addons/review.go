@@ -45,6 +45,7 @@ func (l *Layer) review(ctx context.Context, api *kube.Client, all []addOn, known
 	for _, a := range all {
 		a.foreign.addTo(out, a.name)
 	}
+	noteServiceOutage(out)
 	var refusal *outcome.Error
 	if wrong := findDuplicate(all); wrong != nil && errors.As(wrong, &refusal) {
 		id := blueprint.ID(blueprint.KindAddOn, wrong.addOn)

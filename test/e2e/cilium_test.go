@@ -34,15 +34,7 @@ func withRealCilium(t *testing.T, dir string, needs ...string) (*real, *estate.E
 // withRealCiliumAt is withRealCilium at another speed of the region.
 func withRealCiliumAt(t testing.TB, dir string, speed float64, needs ...string) (*real, *estate.Estate) {
 	t.Helper()
-	needRealNodes(t)
-	_, version := tier.Chart(t, "cilium")
-	programs, _ := metal.Find(func(name string) (string, error) { return program.Find(os.Getenv, name) }) // checked above
-	if err := metal.RunsCilium(programs, version); err != nil {
-		t.Skip(err)
-	}
-	for _, name := range append(needs, "coredns", "busybox") {
-		program.Need(t, name)
-	}
+	version := needRealCilium(t, needs...)
 	before := readKernel(t)
 	p, e := performAt(t, changed(t, dir, func(text []byte) []byte {
 		return bytes.ReplaceAll(text, []byte("1.20.0"), []byte(version))
@@ -60,6 +52,21 @@ func withRealCiliumAt(t testing.TB, dir string, speed float64, needs ...string) 
 	r.apply(webServers)
 	r.kubectl("rollout", "status", "daemonset/web", "--timeout=20m")
 	return r, e
+}
+
+// needRealCilium returns the version of its chart, or skips a test that cannot have it or the other programs.
+func needRealCilium(t testing.TB, needs ...string) (version string) {
+	t.Helper()
+	needRealNodes(t)
+	_, version = tier.Chart(t, "cilium")
+	programs, _ := metal.Find(func(name string) (string, error) { return program.Find(os.Getenv, name) }) // checked above
+	if err := metal.RunsCilium(programs, version); err != nil {
+		t.Skip(err)
+	}
+	for _, name := range append(needs, "coredns", "busybox") {
+		program.Need(t, name)
+	}
+	return version
 }
 
 func TestTheRealCiliumInAPrivateEstate(t *testing.T) {

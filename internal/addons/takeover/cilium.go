@@ -2,7 +2,6 @@ package takeover
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -29,10 +28,7 @@ var (
 type Cilium struct {
 	objects []*kube.Object
 	dropped []string // its settings that the file lacks
-	changed []string // those that get another value, with both
 	release string   // of Helm, if any
-
-	leavesSockets bool // pods no longer balance Services in their sockets
 }
 
 // RunningCilium returns nil if there is nothing to take over. It refuses a Cilium whose pods would lose their network.
@@ -64,11 +60,8 @@ func (a AddOn) RunningCilium(ctx context.Context, api *kube.Client) (*Cilium, er
 	for _, key := range slices.Sorted(maps.Keys(running)) {
 		if _, stays := rendered[key]; !stays {
 			c.dropped = append(c.dropped, key)
-		} else if running[key] != rendered[key] {
-			c.changed = append(c.changed, fmt.Sprintf("%s from %q to %q", key, running[key], rendered[key]))
 		}
 	}
-	c.leavesSockets = running[cilium.HostSocketsOnly] != "true" && rendered[cilium.HostSocketsOnly] == "true"
 	return c, nil
 }
 
@@ -134,13 +127,6 @@ func (c *Cilium) Notes() []string {
 		"restart, a few at a time"}
 	if len(c.dropped) > 0 {
 		notes = append(notes, "these settings of "+cilium.ConfigName+" go: "+strings.Join(c.dropped, ", "))
-	}
-	if len(c.changed) > 0 {
-		notes = append(notes, "these settings of "+cilium.ConfigName+" change: "+strings.Join(c.changed, ", "))
-	}
-	if c.leavesSockets { // the agent switches its programs for sockets before it has loaded those of each pod
-		notes = append(notes, "while a node's agent restarts, its pods' new connections to Services wait for some seconds; "+
-			"without sandboxes, addons.cilium.socketLB: true avoids that")
 	}
 	if c.release != "" {
 		forget := advice.Kubectl("delete", "secrets", "--namespace", metav1.NamespaceSystem, "--selector",

@@ -34,6 +34,7 @@ var lastingSettings = []lasting{
 	{"datapath-mode", "veth", "bpf.datapathMode"},
 	{"enable-bpf-masquerade", "false", "bpf.masquerade"},
 	{"kube-proxy-replacement", "false", "kubeProxyReplacement"},
+	{HostSocketsOnly, "false", "socketLB.hostNamespaceOnly"},
 	{"cni-chaining-mode", "none", "cni.chainingMode"},
 	{"identity-allocation-mode", "crd", "identityAllocationMode"},
 	{"cluster-name", "default", "cluster.name"},

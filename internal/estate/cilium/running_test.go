@@ -9,6 +9,8 @@ func TestValuesToKeep(t *testing.T) {
 		"": {"ipam": "kubernetes", "enable-wireguard": "true", "tunnel-protocol": "vxlan", "debug": "true"},
 		`{cni: {exclusive: false}, labels: "k8s:app k8s:!job"}`: {"ipam": "kubernetes", "enable-wireguard": "true",
 			"cni-exclusive": "false", "labels": "k8s:app k8s:!job", "enable-gateway-api": "false"},
+		"{bpf: {ctTcpMax: 1000000}, socketLB: {hostNamespaceOnly: true}}": {"ipam": "kubernetes",
+			"enable-wireguard": "true", "bpf-ct-global-tcp-max": "1000000", HostSocketsOnly: "true"},
 		"{encryption: {enabled: false}}":             {"ipam": "kubernetes"},
 		"{encryption: {enabled: true, type: ipsec}}": {"ipam": "kubernetes", "enable-ipsec": "true"},
 		"{ipam: {mode: cluster-pool, operator: {clusterPoolIPv4PodCIDRList: [10.0.0.0/16, 10.1.0.0/16]}}, tunnelProtocol: geneve}": {
