@@ -128,6 +128,9 @@ func planBuild(ctx context.Context, s *session.Session) (*Build, error) {
 	b.Plan = plan.Make(g, v.Live)
 	b.Plan.Notes, b.Plan.Strays = nil, nil
 	b.Plan.Actions = slices.DeleteFunc(b.Plan.Actions, func(a plan.Action) bool { return !isImage(a.Step.Kind) })
+	for i := range b.Plan.Actions {
+		b.Plan.Actions[i].After = nil // those steps are not part of this plan
+	}
 	b.skipFile()
 	return b, nil
 }

@@ -137,6 +137,10 @@ func (w *Walk) Run(ctx context.Context, executors func(blueprint.Kind) Executor,
 	if len(failures) == 0 {
 		failures = consequences
 	}
+	if rest := q.rest(); len(rest) > 0 && len(failures) == 0 && ctx.Err() == nil {
+		return outcome.Fail(rest[0].Step.ID+" was not started", "it waits for a step that is not in the plan",
+			"this is a fault of bastide; report it with the plan")
+	}
 	return verdict(ctx, failures)
 }
 

@@ -79,6 +79,14 @@ func TestFirstFailureSkipsTheRest(t *testing.T) {
 	}
 }
 
+func TestAStepThatCanNeverStartFailsTheRun(t *testing.T) {
+	p := chain("a", "b")
+	p.Actions = p.Actions[1:]
+	if phases, err := walkWith(t.Context(), p, &recorder{}); err == nil {
+		t.Errorf("the run passes with %v", phases)
+	}
+}
+
 func TestInterruptedRun(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	r := &recorder{ended: map[string]bool{}, hook: func(ctx context.Context, id string) error {
