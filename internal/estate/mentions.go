@@ -269,7 +269,7 @@ func UnmentionedWarnings(e *Estate) (lines []string) {
 		lines = append(lines, "warning: "+p.Error())
 	}
 	if len(e.inherited) > 0 {
-		lines = append(lines, "this command leaves out the inherited people, hosts and buckets that the estate does not have")
+		lines = append(lines, "this command leaves out the inherited things that the estate does not have yet")
 	}
 	return lines
 }

@@ -1,6 +1,7 @@
 package talos
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/netip"
@@ -8,9 +9,12 @@ import (
 
 	"github.com/siderolabs/talos/pkg/machinery/resources/k8s"
 	core "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
+	"bastide/internal/talos/config"
 	"bastide/internal/talos/reach"
 )
 
@@ -46,17 +50,37 @@ func (c *Cluster) Importable(ctx context.Context) error {
 	if len(configured) == 0 {
 		return nil
 	}
-	return checkPodRange(ctx, &c.Reach, c.estate.Network.Pods.Prefix)
-}
 
-// checkPodRange refuses a network plug-in with a range of its own, such as Cilium's default pool. The firewall that the
-// first up brings would take its pods for strangers.
-func checkPodRange(ctx context.Context, r *reach.Client, podRange netip.Prefix) error {
-	api, err := r.Kubernetes()
+	api, err := c.Reach.Kubernetes()
 	if err != nil {
 		return err
 	}
 	defer api.Close()
+	return cmp.Or(checkPodRange(ctx, api, c.estate.Network.Pods.Prefix), checkCiliumPorts(ctx, api, c.renderer))
+}
+
+// checkCiliumPorts refuses a firewall that would block the tunnel of a running Cilium.
+func checkCiliumPorts(ctx context.Context, api *kube.Client, r *config.Renderer) error {
+	var settings core.ConfigMap
+	err := api.Get(ctx, kube.ConfigMaps.In("kube-system").Named(cilium.ConfigName), &settings)
+	if apierrors.IsNotFound(err) {
+		return nil
+	} else if err != nil {
+		return outcome.CannotTell("could not read Cilium's settings", "", "run the command again").Because(err)
+	}
+
+	for _, port := range cilium.TunnelPorts(settings.Data) {
+		if node := r.NodeThatBlocksUDP(port); node != "" {
+			return outcome.Refuse(fmt.Sprintf("bastide's firewall on %s would block Cilium's port %d/udp", node, port),
+				"pods on different nodes would not reach each other", "open it with a NetworkRuleConfig in talos.patches.all")
+		}
+	}
+	return nil
+}
+
+// checkPodRange refuses a network plug-in with a range of its own, such as Cilium's default pool. The firewall that the
+// first up brings would take its pods for strangers.
+func checkPodRange(ctx context.Context, api *kube.Client, podRange netip.Prefix) error {
 	pods, err := api.List[core.Pod](ctx)
 	if err != nil {
 		return outcome.CannotTell("could not read the cluster's pods", "", "run the command again").Because(err)

@@ -90,6 +90,13 @@ func On(e *estate.Estate, key string) bool { return ValuesOf(e).On(key) }
 
 func on(v map[string]any, key string) bool { return fmt.Sprint(at(v, key)) == "true" }
 
+// The UDP ports of Cilium's tunnels.
+const (
+	vxlanPort     = 8472
+	genevePort    = 6081
+	wireGuardPort = 51871
+)
+
 // Opening is a range of ports of each node that other nodes use.
 type Opening struct {
 	Name        string
@@ -103,9 +110,9 @@ func Openings(e *estate.Estate) []Opening {
 	v := values(e)
 	out := []Opening{{Name: "health", Protocol: "tcp", First: 4240, Last: 4240}}
 	if at(v, "routingMode") != "native" {
-		tunnel := Opening{Name: "vxlan", Protocol: "udp", First: 8472, Last: 8472}
+		tunnel := Opening{Name: "vxlan", Protocol: "udp", First: vxlanPort, Last: vxlanPort}
 		if at(v, "tunnelProtocol") == "geneve" {
-			tunnel = Opening{Name: "geneve", Protocol: "udp", First: 6081, Last: 6081}
+			tunnel = Opening{Name: "geneve", Protocol: "udp", First: genevePort, Last: genevePort}
 		}
 		if own, err := portOf(at(v, "tunnelPort")); err == nil && own > 0 {
 			tunnel.First, tunnel.Last = own, own
@@ -113,7 +120,7 @@ func Openings(e *estate.Estate) []Opening {
 		out = append(out, tunnel)
 	}
 	if on(v, "encryption.enabled") && at(v, "encryption.type") == "wireguard" {
-		out = append(out, Opening{Name: "wireguard", Protocol: "udp", First: 51871, Last: 51871})
+		out = append(out, Opening{Name: "wireguard", Protocol: "udp", First: wireGuardPort, Last: wireGuardPort})
 	}
 	if on(v, "hubble.relay.enabled") {
 		out = append(out, Opening{Name: "hubble", Protocol: "tcp", First: 4244, Last: 4244, Pods: true})

@@ -105,6 +105,22 @@ func ValuesToKeep(running, rendered map[string]string) string {
 	return nested(values)
 }
 
+// TunnelPorts returns the UDP ports over which a running Cilium sends the packets of pods to other nodes.
+func TunnelPorts(running map[string]string) (ports []uint16) {
+	if running["routing-mode"] != "native" {
+		port := uint16(vxlanPort)
+		if running["tunnel-protocol"] == "geneve" {
+			port = genevePort
+		}
+		own, _ := strconv.ParseUint(running["tunnel-port"], 10, 16) // 0 if it is not set
+		ports = append(ports, cmp.Or(uint16(own), port))
+	}
+	if encryptionOf(running) == "wireguard" {
+		ports = append(ports, wireGuardPort)
+	}
+	return ports
+}
+
 func encryptionOf(config map[string]string) string {
 	for _, kind := range []string{"ipsec", "wireguard", "ztunnel"} {
 		if config["enable-"+kind] == "true" {

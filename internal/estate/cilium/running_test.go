@@ -1,6 +1,9 @@
 package cilium
 
-import "testing"
+import (
+	"fmt"
+	"testing"
+)
 
 func TestValuesToKeep(t *testing.T) {
 	rendered := map[string]string{"ipam": "kubernetes", "routing-mode": "tunnel", "enable-wireguard": "true",
@@ -19,6 +22,19 @@ func TestValuesToKeep(t *testing.T) {
 	} {
 		if have := ValuesToKeep(running, rendered); have != want {
 			t.Errorf("for %v: %q, want %q", running, have, want)
+		}
+	}
+}
+
+func TestTunnelPorts(t *testing.T) {
+	for want, running := range map[string]map[string]string{
+		"[8472]":       {},
+		"[6081 51871]": {"tunnel-protocol": "geneve", "enable-wireguard": "true"},
+		"[9000]":       {"tunnel-port": "9000"},
+		"[]":           {"routing-mode": "native"},
+	} {
+		if have := fmt.Sprint(TunnelPorts(running)); have != want {
+			t.Errorf("for %v: %s, want %s", running, have, want)
 		}
 	}
 }

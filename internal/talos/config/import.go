@@ -18,6 +18,7 @@ import (
 	"github.com/siderolabs/talos/pkg/machinery/config/types/block"
 	"github.com/siderolabs/talos/pkg/machinery/config/types/network"
 	"github.com/siderolabs/talos/pkg/machinery/constants"
+	"github.com/siderolabs/talos/pkg/machinery/nethelpers"
 )
 
 // takeover compares a configuration that bastide did not write with the one that up would send.
@@ -144,5 +145,30 @@ func (t takeover) programs() (why, do string) {
 // closed says that a node's firewall has only bastide's own rules.
 func (t takeover) closed(n estate.Node) bool {
 	rendered, _ := t.Last(n.Name)
-	return !slices.ContainsFunc(rendered.provider.Documents(), func(d documents.Document) bool { return d.Kind() == network.RuleConfigKind && !isOwnRule(d) })
+	return !hasUsersRule(rendered.provider)
+}
+
+func hasUsersRule(p config.Provider) bool {
+	return slices.ContainsFunc(p.Documents(), func(d documents.Document) bool {
+		return d.Kind() == network.RuleConfigKind && !isOwnRule(d)
+	})
+}
+
+// NodeThatBlocksUDP names a node whose last rendered firewall has no rule for a port. It is empty if there is none.
+func (r *Renderer) NodeThatBlocksUDP(port uint16) string {
+	opens := func(rule documents.NetworkRule) bool {
+		return rule.Protocol() == nethelpers.ProtocolUDP &&
+			slices.ContainsFunc(rule.PortRanges(), func(p [2]uint16) bool { return p[0] <= port && port <= p[1] })
+	}
+	for _, n := range r.nodes {
+		rendered, is := r.Last(n.Name)
+		if !is {
+			continue
+		}
+		firewall := rendered.provider.NetworkRules()
+		if firewall.DefaultAction() == nethelpers.DefaultActionBlock && !slices.ContainsFunc(firewall.Rules(), opens) {
+			return n.Name
+		}
+	}
+	return ""
 }

@@ -325,7 +325,7 @@ func (r rules) warn(p view) []string {
 	if r.node.Role == estate.RoleControlPlane && p.Cluster().SecretboxEncryptionSecret() == "" {
 		out = append(out, "the secrets bundle has no secretbox key: Kubernetes Secrets are encrypted with the older AES-CBC")
 	}
-	if name := plugIn(p); name != constants.FlannelCNI && !r.renderer.estate.Addons.Cilium.On() {
+	if name := plugIn(p); name != constants.FlannelCNI && !r.renderer.estate.Addons.Cilium.On() && !hasUsersRule(p) {
 		out = append(out, "cluster.network.cni is "+name+": the nodes' firewall has flannel's port open alone; open what the other one needs "+
 			"with a NetworkRuleConfig, such as 8472/udp and 4240/tcp for Cilium")
 	}
