@@ -11,7 +11,6 @@ import (
 	core "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
-	"bastide/internal/estate/cilium"
 	"bastide/internal/kube"
 	"bastide/internal/outcome"
 	"bastide/internal/talos/config"
@@ -62,20 +61,13 @@ func (c *Cluster) Importable(ctx context.Context) error {
 // checkCiliumPorts refuses a firewall that would block the tunnel of a running Cilium.
 func checkCiliumPorts(ctx context.Context, api *kube.Client, r *config.Renderer) error {
 	var settings core.ConfigMap
-	err := api.Get(ctx, kube.ConfigMaps.In("kube-system").Named(cilium.ConfigName), &settings)
+	err := api.Get(ctx, kube.ConfigMaps.In("kube-system").Named("cilium-config"), &settings)
 	if apierrors.IsNotFound(err) {
 		return nil
 	} else if err != nil {
 		return outcome.CannotTell("could not read Cilium's settings", "", "run the command again").Because(err)
 	}
-
-	for _, port := range cilium.TunnelPorts(settings.Data) {
-		if node := r.NodeThatBlocksUDP(port); node != "" {
-			return outcome.Refuse(fmt.Sprintf("bastide's firewall on %s would block Cilium's port %d/udp", node, port),
-				"pods on different nodes would not reach each other", "open it with a NetworkRuleConfig in talos.patches.all")
-		}
-	}
-	return nil
+	return r.RefuseBlockedTunnel(settings.Data)
 }
 
 // checkPodRange refuses a network plug-in with a range of its own, such as Cilium's default pool. The firewall that the

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"bastide/internal/outcome"
@@ -147,11 +148,13 @@ func TestNothingIsMadeTwice(t *testing.T) {
 		"cut after, shown with some lag": {after: []error{cut}, lag: 3},
 	} {
 		t.Run(name, func(t *testing.T) {
-			c := &Caller{Pace: quick.orDefaults(), letIn: new(atomic.Bool)}
-			v, err := Ensure(t.Context(), c, time.Minute, s.find, s.post)
-			if err != nil || v != "thing" || s.made != 1 {
-				t.Fatalf("got %q, %v with %d made in %d posts", v, err, s.made, s.posts)
-			}
+			synctest.Test(t, func(t *testing.T) { // in real time, a busy machine uses up the lag
+				c := &Caller{Pace: quick.orDefaults(), letIn: new(atomic.Bool)}
+				v, err := Ensure(t.Context(), c, time.Minute, s.find, s.post)
+				if err != nil || v != "thing" || s.made != 1 {
+					t.Fatalf("got %q, %v with %d made in %d posts", v, err, s.made, s.posts)
+				}
+			})
 		})
 	}
 }

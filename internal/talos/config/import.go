@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"bastide/internal/estate"
+	"bastide/internal/estate/cilium"
 	"bastide/internal/outcome"
 	"bastide/internal/vault"
 
@@ -154,8 +155,19 @@ func hasUsersRule(p config.Provider) bool {
 	})
 }
 
-// NodeThatBlocksUDP names a node whose last rendered firewall has no rule for a port. It is empty if there is none.
-func (r *Renderer) NodeThatBlocksUDP(port uint16) string {
+// RefuseBlockedTunnel refuses a firewall that lacks a port of the Cilium with these settings.
+func (r *Renderer) RefuseBlockedTunnel(settings map[string]string) error {
+	for _, port := range cilium.TunnelPorts(settings) {
+		if node := r.nodeThatBlocksUDP(port); node != "" {
+			return outcome.Refuse(fmt.Sprintf("bastide's firewall on %s would block Cilium's port %d/udp", node, port),
+				"pods on different nodes would not reach each other", "open it with a NetworkRuleConfig in talos.patches.all")
+		}
+	}
+	return nil
+}
+
+// nodeThatBlocksUDP names a node whose last rendered firewall has no rule for a port. It is empty if there is none.
+func (r *Renderer) nodeThatBlocksUDP(port uint16) string {
 	opens := func(rule documents.NetworkRule) bool {
 		return rule.Protocol() == nethelpers.ProtocolUDP &&
 			slices.ContainsFunc(rule.PortRanges(), func(p [2]uint16) bool { return p[0] <= port && port <= p[1] })
