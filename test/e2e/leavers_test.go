@@ -124,8 +124,7 @@ func (l *leavers) playOldCheckouts(old string) {
 		"edited":     {estate.FileName, vault.FileName},
 	} {
 		for _, command := range []string{
-			"up ENV --yes", "upgrade ENV --yes", "restore ENV --snapshot latest --confirm small",
-			"node replace ENV " + worker + " --yes",
+			"up ENV --yes", "upgrade ENV --yes", "restore ENV --confirm small", "node replace ENV " + worker + " --yes",
 			"node reset ENV " + worker + " --yes", "secrets rotate ENV --yes", "secrets rotate-ca ENV --yes",
 			"secrets rekey ENV", "secrets set ENV NAME --from-file testdata/keep-bindings.yaml", "secrets new ENV",
 			"etcd snapshot ENV",
