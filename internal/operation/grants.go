@@ -71,8 +71,8 @@ func (v *Survey) ownersOfNewKey(step blueprint.Step) []estate.Person {
 	return v.Estate.UnacknowledgedOwners(want.PublicKey)
 }
 
-// withholdGrants takes what refuseGrants refuses out of the plan, and says so. Unless the command asks about them, as up
-// does, it also takes out the rights that an old file gives back, and the loss of an application's database.
+// withholdGrants takes what refuseGrants refuses out of the plan, and says so. Unless the command asks, as up does,
+// it also takes out the rights that an old file gives back, and the loss of an application's database.
 func (v *Survey) withholdGrants(asks bool) {
 	// A restore may have to create the database's users again, or the applications would not work.
 	restores := v.Request.Recovery != nil || v.Request.Purpose == session.ForRestore

@@ -12,8 +12,8 @@ import (
 	"bastide/internal/plan"
 )
 
-// Some changes are rarely meant, so somebody has to read the plan: --yes does not confirm them. The estate's name does,
-// and so does --approved, whose plan has shown them.
+// Some changes are usually mistakes, so --yes does not confirm them. The user has to type the estate's name, or pass
+// --approved with a plan that has shown them.
 
 type phase = operation.Phase[*operation.Survey]
 

@@ -18,6 +18,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -60,6 +61,13 @@ type lab struct {
 	tells  func(text string)
 }
 
+// labs numbers their addresses, because all labs accept the same password. Another process begins elsewhere.
+var labs = func() (count *atomic.Int64) {
+	count = new(atomic.Int64)
+	count.Store(int64(os.Getpid()) << 8)
+	return count
+}()
+
 func newLab(t testing.TB) *lab {
 	l := &lab{TB: t, dir: t.TempDir(), tells: func(string) {}, told: password}
 	l.all = baremetal.New(baremetal.Options{Dir: l.dir})
@@ -71,8 +79,8 @@ func newLab(t testing.TB) *lab {
 	if err != nil {
 		t.Fatal(err)
 	}
-	address := [4]byte{127, 52}
-	_, _ = rand.Read(address[2:])
+	number := labs.Add(1)
+	address := [4]byte{127, 52, byte(number >> 8), byte(number)}
 	l.server = hardware.Metal{Machine: hardware.Machine{ServerID: "a", Name: "edge-1", PublicIPs: []netip.Addr{netip.AddrFrom4(address)}},
 		Disks: []hardware.MetalDisk{{Device: "sda", Kind: "SSD", SizeBytes: 1e12}, {Device: "sdb", Kind: "HDD", SizeBytes: 2e12}}}
 	l.image = make([]byte, 9<<20) // with a hole
