@@ -35,7 +35,8 @@ func TestTheRealCiliumIsTakenOverWhileRequestsRun(t *testing.T) {
 	agents := func() string {
 		return r.field("pods", "{.items[*].metadata.name}", "--namespace=kube-system", "--selector=k8s-app=cilium")
 	}
-	boots, foreign := fmt.Sprint(r.boots()), strings.Fields(agents())
+	boots := fmt.Sprint(r.boots())
+	foreign := strings.Fields(agents())
 
 	r.edit("patches: {all: [all.yaml], controlPlane: [control.yaml]}, ", "")
 	r.edit("defaults: false", "defaults: false\n  cilium: {enabled: true, version: "+version+"}")

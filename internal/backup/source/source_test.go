@@ -135,7 +135,8 @@ func TestTheLatestPointIsRefusedIfARestoreHasAbandonedIt(t *testing.T) {
 		p.Undoes.Point = of
 		return p
 	}
-	good, damaged := recordOf(1, volume), recordOf(2, volume)
+	good := recordOf(1, volume)
+	damaged := recordOf(2, volume)
 
 	c := catalogOf(good, damaged, undo(3, "day1"))
 	c.Copies = []store.PointCopy{copyOf(damaged, "")}

@@ -25,7 +25,8 @@ func SettingsInUse(text []byte, receiver *estate.AuditWebhook) (uses InUse, _ er
 	if err != nil {
 		return uses, fmt.Errorf("read machine configuration: %w", err)
 	}
-	main, api := p.RawV1Alpha1(), p.K8sAPIServerConfig()
+	main := p.RawV1Alpha1()
+	api := p.K8sAPIServerConfig()
 	if main == nil || main.MachineConfig == nil || api == nil {
 		return uses, nil
 	}
